@@ -4,26 +4,21 @@
  * files the job service may delete. None of them knows the room.
  */
 
-import type { Log } from "../base/log.ts";
 import { clockDoubt } from "../net/room/server_clock.ts";
 import { systemClock } from "../os/clock.ts";
 import { PLATFORM } from "../os/platform/platform.ts";
 import { selfCommand } from "../os/self_command.ts";
-import type { CurrentJob, SlotWork } from "../protocol/worker/worker.ts";
+import type { SlotWork } from "../protocol/worker/worker.ts";
 import type { Executables } from "../sleap/runner/runner_command.ts";
-import type { JobEffect } from "./core/jobs/job_effect.ts";
-import type { Verdict } from "./core/slot/slot_input.ts";
 import { FailoverService } from "./failover_service.ts";
-import { reviewRun } from "./failure_review.ts";
 import { FolderGuard } from "./folder_guard.ts";
-import type { EndedRun, ShutdownMode } from "./jobs/job_executor.ts";
+import type { ShutdownMode } from "./jobs/job_executor.ts";
 import { JobService } from "./jobs/job_service.ts";
-import { SelfTest, type TestedSlots } from "./self_test_runner.ts";
+import type { TestedSlots } from "./self_test_runner.ts";
 import { STEP_MS } from "./shutdown_waits.ts";
-import { withheldAdvice } from "./trainer/job_variables.ts";
 import { KILL_AFTER_MS } from "./trainer/stop_timing.ts";
 import { SUPERVISOR_PROGRAM } from "./trainer/supervisor_process.ts";
-import { TrainerChanges } from "./trainer/trainer_changes.ts";
+import { TrainerHealth } from "./trainer_health.ts";
 import { testWithSpace } from "./trial_space.ts";
 import type { WorkerBase } from "./worker_base.ts";
 import { refusesOtherComputers, type WorkerDynamicInfo } from "./worker_description.ts";
@@ -40,37 +35,51 @@ export interface JobHostListener {
 }
 
 export class JobHost implements AsyncDisposable {
-  readonly selfTest: SelfTest;
+  readonly trainer: TrainerHealth;
   readonly slots: WorkerSlots;
-  readonly trainerChanges: TrainerChanges;
   readonly service: JobService;
   readonly failover: FailoverService;
   readonly #folderGuard: FolderGuard | undefined;
   readonly #options: WorkerOptions;
-  readonly #base: WorkerBase;
   readonly #ended: AbortSignal;
-  readonly #withheldAdvice: string | undefined;
   readonly #listeners: JobHostListener[] = [];
   #tested = Promise.resolve();
 
   private constructor(options: WorkerOptions, base: WorkerBase, ended: AbortSignal) {
-    const { folder, manager, abandon } = options;
-    const { log, backend } = base;
+    const { room, manager, abandon } = options;
+    const { peerId: self, log, backend, books } = base;
     const executables = completeExecutables(options);
     const changed = () => this.#changed();
+    const pids = () => this.service.pids;
+    const folderGuard = abandon && new FolderGuard({ folder: base.folder, abandon, pids });
     this.#options = options;
-    this.#base = base;
     this.#ended = ended;
-    this.#withheldAdvice = withheldAdvice(executables.passedVariables ?? [], Deno.env.toObject());
-    if (this.#withheldAdvice !== undefined) log.write("info", `Note: ${this.#withheldAdvice}`);
-    this.selfTest = new SelfTest(options, { executables, log }, this.#testedSlots());
-    const tested = (slot: number) => this.selfTest.watch?.propertiesOf(slot) ?? {};
-    this.slots = new WorkerSlots(options.slots, { clock: systemClock, log, changed, tested });
-    this.trainerChanges = new TrainerChanges({ executables, folder, log, changed, ended });
-    this.service = this.#createService(executables, log);
+    this.#folderGuard = folderGuard;
+    this.trainer = new TrainerHealth(
+      { ...options, self, executables, log, folderGuard, changed, ended },
+      this.#testedSlots(),
+    );
+    this.slots = new WorkerSlots(options.slots, {
+      clock: systemClock,
+      log,
+      changed,
+      workChanged: (work, wasIdle) => this.#onWork(work, wasIdle),
+      cpuJobsChanged: () => this.#onCpuJobs(),
+      tested: (slot) => this.trainer.selfTest.watch?.propertiesOf(slot) ?? {},
+    });
+    this.service = new JobService({
+      ...options,
+      executables,
+      log,
+      roomId: room.roomId,
+      findJob: manager?.findJob,
+      onlyJobsOf: () => refusesOtherComputers(options) ? self : undefined,
+      clock: systemClock,
+      checkClock: (nowMs) => clockDoubt(room, nowMs),
+    }, { slots: this.slots, trainer: this.trainer, books, failover: () => this.failover });
     this.failover = new FailoverService({
       ...options,
-      self: base.peerId,
+      self,
       backend,
       log,
       cache: this.service.cache,
@@ -79,8 +88,6 @@ export class JobHost implements AsyncDisposable {
       jobService: this.service,
       changed,
     });
-    const pids = () => this.service.pids;
-    this.#folderGuard = abandon && new FolderGuard({ folder: base.folder, abandon, pids });
   }
 
   /**
@@ -96,7 +103,8 @@ export class JobHost implements AsyncDisposable {
   ): Promise<JobHost> {
     await using untilRecovered = new AsyncDisposableStack();
     const host = untilRecovered.use(new JobHost(options, base, ended));
-    const { service, slots, selfTest: { watch } } = host;
+    const { service, slots } = host;
+    const { watch } = host.trainer.selfTest;
     await host.failover.recover();
     base.books.recall(await service.recover());
     service.maintain(options.manager?.refusal, "pool");
@@ -118,14 +126,14 @@ export class JobHost implements AsyncDisposable {
 
   /** Its part of the worker's entry. */
   get info(): WorkerDynamicInfo {
-    const changedVersions = this.trainerChanges.versions;
+    const { selfTest, changes } = this.trainer;
     return {
-      needsRestart: changedVersions.length > 0,
+      needsRestart: changes.versions.length > 0,
       tasks: this.failover.properties,
       cpuJobs: this.slots.cpuJobs,
       gpus: this.slots.properties,
-      trainer: this.selfTest.watch?.properties ?? {},
-      brokenTrainers: [...this.selfTest.brokenVersions, ...changedVersions],
+      trainer: selfTest.watch?.properties ?? {},
+      brokenTrainers: [...selfTest.brokenVersions, ...changes.versions],
     };
   }
 
@@ -135,7 +143,7 @@ export class JobHost implements AsyncDisposable {
 
   /** Watches for a replaced trainer or folder. Nothing waits for their end, because a share may hang. */
   watchDisks(): void {
-    this.trainerChanges.watch();
+    this.trainer.changes.watch();
     this.#folderGuard?.watch(this.#ended);
   }
 
@@ -149,49 +157,7 @@ export class JobHost implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await using _slots = this.slots;
-    await this.selfTest[Symbol.asyncDispose]();
-  }
-
-  #createService(executables: Executables, log: Log): JobService {
-    const { folder, room, sandbox, cacheBytesMax, inputsBytesMax, keepDays, ...options } =
-      this.#options;
-    const { selfTest, slots, trainerChanges } = this;
-    return new JobService({
-      folder,
-      roomId: room.roomId,
-      sandbox,
-      onlyJobsOf: () => refusesOtherComputers(this.#options) ? this.#base.peerId : undefined,
-      ...cacheBytesMax !== undefined && { cacheBytesMax },
-      inputsBytesMax,
-      keepDays,
-      executables,
-      runners: options.runners,
-      mounts: options.mounts,
-      maps: options.maps,
-      findJob: options.manager?.findJob,
-      clock: systemClock,
-      checkClock: (nowMs) => clockDoubt(room, nowMs),
-      log,
-      queueRefusal: (client, job, slot) => this.#base.books.refusalOf(client, job, slot),
-
-      gpus: slots.gpus,
-      cpuSlotCount: slots.cpuSlotCount,
-      status: (work) => this.#onWork(work),
-      cpuJobs: (jobs) => this.#onCpuJobs(jobs),
-      expect: (freeAt) => slots.expect(freeAt),
-
-      trainerChanges,
-      runnerFault: (runner, version) => selfTest.faultOf(runner, version),
-      shortcutsOff: (positions, version) => selfTest.shortcutsOff(positions, version),
-      review: (run) => this.#review(run),
-      diskFailed: (jobId) => selfTest.watch?.failed(slots.positionsOf(jobId), true),
-
-      observe: (effect) => this.#observe(effect),
-      delivered: (runId) => this.failover.delivered(runId),
-      undelivered: (runId) => this.failover.keeper.resultUpdates.verify(runId),
-      keeper: () => this.failover.keeper,
-      storedInputs: () => this.failover.keeper.storedInputs,
-    });
+    await this.trainer.selfTest[Symbol.asyncDispose]();
   }
 
   #testedSlots(): TestedSlots {
@@ -211,32 +177,14 @@ export class JobHost implements AsyncDisposable {
     };
   }
 
-  async #review(run: EndedRun): Promise<Verdict> {
-    await this.#folderGuard?.check();
-    const watch = this.selfTest.watchOf(run.spec.runner);
-    return await reviewRun(run, {
-      self: this.#base.peerId,
-      mounts: this.#options.mounts,
-      withheldAdvice: this.#withheldAdvice,
-      watch,
-    });
-  }
-
-  #observe(effect: JobEffect): void {
-    this.#base.books.observe(effect);
-    this.failover.observe(effect);
-  }
-
-  #onWork(work: readonly SlotWork[]): void {
+  #onWork(work: readonly SlotWork[], wasIdle: boolean): void {
     // Repeated tests must not keep an idle worker from exiting.
-    const isOnlyTest = this.slots.jobIds.length === 0 && this.selfTest.watch?.isCatchingUp;
-    this.slots.work = work;
+    const isOnlyTest = wasIdle && this.trainer.selfTest.watch?.isCatchingUp;
     for (const listener of this.#listeners) listener.workChanged?.(work);
     if (!isOnlyTest) this.#noteActivity();
   }
 
-  #onCpuJobs(jobs: readonly CurrentJob[]): void {
-    this.slots.cpuJobs = jobs;
+  #onCpuJobs(): void {
     this.#changed();
     this.#noteActivity();
   }

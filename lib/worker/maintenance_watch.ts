@@ -23,8 +23,9 @@ export async function watchMaintenance(
   { base, jobs, entry, shutdown: { departure } }: MaintainedParts,
   ended: AbortSignal,
 ): Promise<void> {
+  const { selfTest, changes } = jobs.trainer;
   let isInMaintenance = false;
-  const acceptsJobs = () => !isInMaintenance && !signal.aborted && !jobs.selfTest.watch?.isInDoubt;
+  const acceptsJobs = () => !isInMaintenance && !signal.aborted && !selfTest.watch?.isInDoubt;
   if (keepsStandbys) jobs.service.keepStandbys(() => acceptsJobs() && !jobs.slots.hasFailedGpu);
   const changed = (reason: string | undefined, isDrained: boolean) => {
     const message = reason ?? "The worker is accepting jobs again";
@@ -35,7 +36,7 @@ export async function watchMaintenance(
     jobs.slots.setDrained(isDrained);
     departure.setDrained(isDrained);
   };
-  const restartReason = async () => await base.upgradeNotice() ?? jobs.trainerChanges.notice;
+  const restartReason = async () => await base.upgradeNotice() ?? changes.notice;
   const watching = new MaintenanceNote(folder).watch(ended, changed, restartReason);
   jobs.watchDisks();
   await Promise.all([watching, departure.report(ended)]);

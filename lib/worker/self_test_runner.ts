@@ -1,7 +1,6 @@
 /** Runs the self-test of a worker's trainer, and answers what its results mean for jobs. */
 
 import { join } from "node:path";
-import type { Log } from "../base/log.ts";
 import { systemClock } from "../os/clock.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
@@ -21,9 +20,8 @@ export interface TestedSlots extends Pick<TrainerWatchOptions, "isBusy" | "isUnu
   changed(slot: number, refusal: string | undefined): void;
 }
 
-interface TestedTrainer {
+interface SelfTestOptions extends WorkerOptions {
   readonly executables: Executables;
-  readonly log: Log;
 }
 
 /** A runner that has a self-test, with the test's job. */
@@ -35,15 +33,14 @@ interface Trial {
 export class SelfTest implements AsyncDisposable {
   /** Absent if none of the worker's runners has a self-test. */
   readonly watch: TrainerWatch | undefined;
-  readonly #options: WorkerOptions;
-  readonly #executables: Executables;
+  readonly #options: SelfTestOptions;
   readonly #trial: Trial | undefined;
   readonly #versions: readonly (string | undefined)[];
 
-  constructor(options: WorkerOptions, { executables, log }: TestedTrainer, slots: TestedSlots) {
+  constructor(options: SelfTestOptions, slots: TestedSlots) {
+    const { executables, log } = options;
     const trial = firstTrial(options.runners);
     this.#options = options;
-    this.#executables = executables;
     this.#trial = trial;
     this.#versions = trainersOf(executables).map(({ version }) => version);
     this.watch = trial && new TrainerWatch({
@@ -76,12 +73,6 @@ export class SelfTest implements AsyncDisposable {
     return runner === this.#trial?.runner.name ? this.watch : undefined;
   }
 
-  /** Returns why a runner, or that version of its trainer, has failed its last test. */
-  faultOf(runner: string, version: string | undefined): string | undefined {
-    const watch = this.watchOf(runner);
-    return watch?.fault ?? watch?.faultOf(version);
-  }
-
   /** Returns the shortcuts that a job on these slots must not use. */
   shortcutsOff(slots: readonly number[], version: string | undefined): readonly Shortcut[] {
     if (!this.#options.usesShortcuts) return SHORTCUTS;
@@ -96,14 +87,14 @@ export class SelfTest implements AsyncDisposable {
     trial: Trial,
     { slot, ended, version }: { slot: number; ended: AbortSignal; version: string | undefined },
   ): Promise<TrialResult> {
-    const { slots, folder, sandbox } = this.#options;
+    const { slots, folder, sandbox, executables } = this.#options;
     const { device, memoryMb = 0 } = slots[slot] ?? {};
     return tryTrainer({
       ...trial,
       folder: join(folder, "self-test", String(slot)),
       workerFolder: folder,
       executables: {
-        ...withTrainer(this.#executables, version),
+        ...withTrainer(executables, version),
         gpuUuids: device ? [device.gpu.uuid] : [],
         shortcutsOff: this.shortcutsOff([slot], version),
       },

@@ -32,6 +32,9 @@ export interface WorkerSlotsOptions {
   readonly log: Log;
   /** Called when the properties have changed enough to publish. */
   readonly changed: () => void;
+  /** Called with the new status of each slot, and whether no job held a slot before. */
+  readonly workChanged?: (work: readonly SlotWork[], wasIdle: boolean) => void;
+  readonly cpuJobsChanged?: () => void;
   /** Returns what the self-test adds to the properties of a slot. */
   readonly tested: (position: number) => Properties;
 }
@@ -92,6 +95,17 @@ export class WorkerSlots {
   /** Whether the last poll of any GPU has found it unusable. */
   get hasFailedGpu(): boolean {
     return this.#slots.some(hasFailed);
+  }
+
+  setWork(work: readonly SlotWork[]): void {
+    const wasIdle = this.jobIds.length === 0;
+    this.work = work;
+    this.#options.workChanged?.(work, wasIdle);
+  }
+
+  setCpuJobs(jobs: readonly CurrentJob[]): void {
+    this.cpuJobs = jobs;
+    this.#options.cpuJobsChanged?.();
   }
 
   /** A drained worker lets go of the driver, and polls only the GPUs that still have a job. */

@@ -9,26 +9,17 @@ import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { bindTrainer, boundVersion } from "../../sleap/runner/trainer_choice.ts";
 import type { JobConditions, JobInquiry } from "../core/jobs/pending_request.ts";
 import type { Refused } from "../core/slot/refusal.ts";
-import type { TrainerChanges } from "../trainer/trainer_changes.ts";
 import { bytesHad, type FilePlaces } from "./available_bytes.ts";
-import type { JobGpu } from "./job_gpu.ts";
+import type { JobCollaborators } from "./job_collaborators.ts";
 import type { JobPreparation } from "./job_preparation.ts";
 
 export interface JobExaminationOptions {
   readonly executables: Executables;
   /** Returns the worker's own ID while it takes only the jobs of its computer. */
   readonly onlyJobsOf?: () => PeerId | undefined;
-  /** The GPU of each slot. Absent if no driver is queried. */
-  readonly gpus?: readonly JobGpu[] | undefined;
-  /** Returns why a runner, or that version of its trainer, failed its last self-test, if it did. */
-  readonly runnerFault?: (runner: string, version: string | undefined) => string | undefined;
-  /** If absent, the trainers are assumed to stay as they are. */
-  readonly trainerChanges?: Pick<TrainerChanges, "refusalOf" | "check"> | undefined;
-  /** Returns why the queue reserves a free slot for another job. If absent, there is no queue. */
-  readonly queueRefusal?: (client: PeerId, job: JobInquiry, slot: number) => string | undefined;
 }
 
-export interface JobExaminationParts {
+export interface JobExaminationParts extends Pick<JobCollaborators, "slots" | "trainer" | "books"> {
   readonly preparation: JobPreparation;
   /** Where inputs may already be. */
   readonly places: FilePlaces;
@@ -46,25 +37,25 @@ export class JobExamination {
 
   /** Returns a client's question with the job bound to one of this worker's trainers. */
   withChosenTrainer(request: JobInquiry): JobInquiry {
-    const { executables, runnerFault, trainerChanges } = this.#options;
-    const { runner } = request.spec;
-    const isBroken = (version: string) =>
-      (trainerChanges?.refusalOf(runner, version) ?? runnerFault?.(runner, version)) !== undefined;
-    return { ...request, spec: bindTrainer(request.spec, executables, isBroken) };
+    const isBroken = (version: string) => {
+      const faults = this.#parts.trainer.faultsOf(request.spec.runner, version);
+      return (faults.trainerChange ?? faults.trainerFault) !== undefined;
+    };
+    return { ...request, spec: bindTrainer(request.spec, this.#options.executables, isBroken) };
   }
 
   /** Returns the current conditions for a client's job. */
   conditionsFor(client: PeerId, job: JobInquiry): JobConditions {
-    const { gpus = [], runnerFault, trainerChanges, queueRefusal } = this.#options;
+    const { trainer, books } = this.#parts;
+    const { gpus } = this.#parts.slots;
     const isAnyWell = gpus.some(({ refusal }) => refusal === undefined);
     const slots = gpus.length === 0 ? [0] : [...gpus.keys()];
     return {
       onlyJobsOf: this.#options.onlyJobsOf?.(),
       gpuFault: isAnyWell ? undefined : gpus[0]?.refusal,
       gpus: gpus.length === 0 ? undefined : gpus.map(({ properties }) => properties),
-      trainerFault: runnerFault?.(job.spec.runner, boundVersion(job.spec)),
-      trainerChange: trainerChanges?.refusalOf(job.spec.runner, boundVersion(job.spec)),
-      queueRefusals: slots.map((slot) => queueRefusal?.(client, job, slot)),
+      ...trainer.faultsOf(job.spec.runner, boundVersion(job.spec)),
+      queueRefusals: slots.map((slot) => books.refusalOf(client, job, slot)),
     };
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { basename, join } from "node:path";
-import type { JobId } from "../../base/id.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, SECOND_MS } from "../../base/time.ts";
 import type { RecoveredJob } from "../../files/core/job_record.ts";
@@ -51,7 +51,6 @@ import { type WarmJob, WarmSlot } from "../trainer/warm_slot.ts";
 import { BatchSizes, type PlacedTask } from "./batch_sizes.ts";
 import { awaitHandover } from "./gpu_handover.ts";
 import { awaitVacancy } from "./gpu_vacancy.ts";
-import type { JobExaminationOptions } from "./job_examination.ts";
 import { type JobGpu, uuidsIn } from "./job_gpu.ts";
 import type { JobPreparation } from "./job_preparation.ts";
 import { JobRun, type JobRunOptions, type RunOrigin } from "./job_run.ts";
@@ -83,21 +82,23 @@ export interface JobExecutorOptions {
   readonly executables: Executables;
   /** If absent, jobs run without a sandbox. */
   readonly sandbox?: Sandbox | undefined;
-  readonly onlyJobsOf?: JobExaminationOptions["onlyJobsOf"];
+  readonly onlyJobsOf?: () => PeerId | undefined;
   readonly clock: Clock;
   readonly log: Log;
   /** Resolves the videos of a job's labels. */
   readonly preparation: JobPreparation;
-  /** The GPU of each slot. Absent if no driver is queried. */
-  readonly gpus?: readonly JobGpu[] | undefined;
+  /** The GPU of each slot. Empty if no driver is queried. */
+  readonly gpus: readonly JobGpu[];
   readonly leftovers: LeftoverWatch;
-  readonly trainerChanges?: JobRunOptions["trainerChanges"];
-  /** Returns the shortcuts that a job on these slots must not use. Default: none. */
-  readonly shortcutsOff?:
-    | ((slots: readonly number[], version: string | undefined) => readonly Shortcut[])
-    | undefined;
+  readonly trainer: ExecutedTrainer;
   /** Returns the verdict to report for a run. The run keeps its slots until then. */
-  readonly review?: ((run: EndedRun) => Promise<Verdict>) | undefined;
+  readonly review: (run: EndedRun) => Promise<Verdict>;
+}
+
+export interface ExecutedTrainer {
+  readonly changes?: JobRunOptions["trainerChanges"];
+  /** Returns the shortcuts that a job on these slots must not use. */
+  shortcutsOff(slots: readonly number[], version: string | undefined): readonly Shortcut[];
 }
 
 /** A run whose trainer has ended. */
@@ -154,7 +155,7 @@ export class JobExecutor {
     this.#tasks = tasks;
     this.#dispatch = dispatch;
     this.#pythonPackage = new PythonPackage(options);
-    this.keptModels = new KeptModels(options.gpus ?? [], options.leftovers);
+    this.keptModels = new KeptModels(options.gpus, options.leftovers);
   }
 
   /** The PIDs of the trainers and warm processes. */
@@ -178,7 +179,7 @@ export class JobExecutor {
 
   /** Keeps a standby in each idle slot while `isWanted` holds, until the worker stops. */
   keepStandbys(isWanted: () => boolean): void {
-    const { executables, gpus = [] } = this.#options;
+    const { executables, gpus } = this.#options;
     if (!PLATFORM.forksTrainers || trainersOf(executables).every(({ python }) => !python)) return;
     const uuids = gpus.map(({ card }) => card.uuid);
     const slots = (uuids.length === 0 ? [NO_GPU] : uuids)
@@ -202,7 +203,7 @@ export class JobExecutor {
       this.#endIfUnconfined(job, folder);
       return this.#checkFormerGpus(folder);
     }
-    const { preparation, executables, gpus = [] } = this.#options;
+    const { preparation, executables, gpus } = this.#options;
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId: job.jobId, text });
     const checkGpus = (ended: AbortSignal) => {
       // A kept model's memory could not be told from that of other programs.
@@ -274,7 +275,7 @@ export class JobExecutor {
 
   /** A restarted worker neither offers nor polls a GPU that has failed, but may adopt a run on it. */
   #checkFormerGpus({ jobId, run }: JobFolder): void {
-    const { gpus = [] } = this.#options;
+    const { gpus } = this.#options;
     this.#tasks.begin("Cannot check a job's GPUs", jobId, async () => {
       const plan = gpus.length === 0 ? undefined : await run.plan();
       for (const uuid of plan === undefined ? [] : uuidsIn(plan)) {
@@ -357,12 +358,12 @@ export class JobExecutor {
 
   /** A job can take a standby only if both have the same. */
   #executablesOn(slots: readonly number[], version: string | undefined): Executables {
-    const { executables, gpus, shortcutsOff } = this.#options;
+    const { executables, gpus, trainer } = this.#options;
     const chosen = withTrainer(executables, version);
     return {
       ...chosen,
-      gpuUuids: slots.flatMap((slot) => gpus?.[slot]?.card.uuid ?? []),
-      shortcutsOff: shortcutsOff?.(slots, trainersOf(chosen)[0]?.version) ?? [],
+      gpuUuids: slots.flatMap((slot) => gpus[slot]?.card.uuid ?? []),
+      shortcutsOff: trainer.shortcutsOff(slots, trainersOf(chosen)[0]?.version),
     };
   }
 
@@ -390,7 +391,7 @@ export class JobExecutor {
       if (from.type === "adopted") slot.hold(jobId);
       else slot.claim(jobId, warmJob);
     }
-    const share = { slots: this.#options.gpus?.length ?? 1, gpus: slots.length };
+    const share = { slots: this.#options.gpus.length, gpus: slots.length };
     const cache = kindTraits(spec.kind).trains &&
       { frameCacheBytes: frameCacheBytes(readMemory(), share) };
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId, text });
@@ -404,7 +405,7 @@ export class JobExecutor {
       labels: reader.labels,
       warm: warm[0],
       batchSize: this.#batchSizes.sizeFor(task),
-      trainerChanges: this.#options.trainerChanges,
+      trainerChanges: this.#options.trainer.changes,
       // On Windows, the last processes of a run end only with its supervisor.
       supervisors: hasSiblings && PLATFORM.processTrees === "group" ? this.#supervisors : undefined,
       handlers: {
@@ -483,12 +484,11 @@ export class JobExecutor {
   }
 
   async #review(jobId: JobId, run: EndedRun): Promise<Verdict> {
-    const { review } = this.#options;
-    if (review === undefined || this.#stopped.signal.aborted) return run.verdict;
+    if (this.#stopped.signal.aborted) return run.verdict;
     const interrupted = Promise.withResolvers<Verdict>();
     this.#reviews.set(jobId, interrupted.resolve);
     try {
-      return await Promise.race([review(run), interrupted.promise]);
+      return await Promise.race([this.#options.review(run), interrupted.promise]);
     } finally {
       this.#reviews.delete(jobId);
     }

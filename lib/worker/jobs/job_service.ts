@@ -7,15 +7,14 @@ import { join } from "node:path";
 import { QUOTA_ADVICE, shortageIn } from "../../base/disk_shortage.ts";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { type Clock, type Instant, msBetween } from "../../base/time.ts";
+import { type Clock, msBetween } from "../../base/time.ts";
 import type { JobOwner, RecoveredJob } from "../../files/core/job_record.ts";
 import { SPARE_DAYS } from "../../files/core/retention.ts";
 import { JobArchive, type JobFinder } from "../../files/jobs/job_archive.ts";
 import { WorkerStorage } from "../../files/jobs/worker_storage.ts";
 import { MountTable } from "../../files/mounts/mount_table.ts";
 import { CACHE_BYTES_MAX, FileCache } from "../../files/transfer/file_cache.ts";
-import type { ClockCheck, KeptTasks } from "../../keeper/retention_pass.ts";
-import type { StoredInputs } from "../../keeper/stored_inputs.ts";
+import type { ClockCheck } from "../../keeper/retention_pass.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { BackgroundTasks } from "../../os/background_tasks.ts";
 import type { ResourceLocks } from "../../os/resource_locks.ts";
@@ -26,7 +25,6 @@ import { runIdOf } from "../../protocol/job/run.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import { shownPass } from "../../protocol/member/pass.ts";
-import type { CurrentJob, SlotWork } from "../../protocol/worker/worker.ts";
 import type { DrainStatus } from "../core/jobs/drain.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
@@ -40,16 +38,12 @@ import type { GpuOutage } from "../gpu/gpu_outage.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import { ClientSessions } from "./client_sessions.ts";
 import { pingOnParts } from "./delayed_pings.ts";
+import type { JobCollaborators } from "./job_collaborators.ts";
 import { JobExamination, type JobExaminationOptions } from "./job_examination.ts";
-import {
-  type EndedRun,
-  JobExecutor,
-  type JobExecutorOptions,
-  type ShutdownMode,
-} from "./job_executor.ts";
+import { type EndedRun, JobExecutor, type ShutdownMode } from "./job_executor.ts";
 import { JobPreparation } from "./job_preparation.ts";
 import { findStoredJobs } from "./job_recovery.ts";
-import { JobStore, type JobStoreParts } from "./job_store.ts";
+import { JobStore } from "./job_store.ts";
 import { LeftoverWatch } from "./leftover_watch.ts";
 import { StorageCleaner } from "./storage_cleaner.ts";
 
@@ -80,35 +74,17 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly inputsBytesMax?: number | undefined;
   /** How long downloaded results are kept. */
   readonly keepDays?: number | undefined;
-  readonly shortcutsOff?: JobExecutorOptions["shortcutsOff"];
-  readonly review?: JobExecutorOptions["review"];
   /** Overrides the polling interval of `leftover_watch.ts`. */
   readonly leftoverLookMs?: number | undefined;
   /** Overrides the time for clients to fetch results in `drain.ts`. */
   readonly serveMs?: number | undefined;
-  /** Called when a job's owner has downloaded its files. */
-  readonly delivered?: (jobId: JobId) => void;
-  readonly undelivered?: JobStoreParts["undelivered"];
-  readonly diskFailed?: JobStoreParts["diskFailed"];
-  /** Returns the worker's keeper, whose tasks decide which files are still needed. */
-  readonly keeper?: () => KeptTasks;
-  readonly storedInputs?: () => StoredInputs;
   /** Confirms the date before files are removed for their age. */
   readonly checkClock: ClockCheck;
-  /** Called with each effect before it is performed. */
-  readonly observe?: (effect: JobEffect) => void;
-  /** Publishes the status of each slot to the room. */
-  readonly status: (slots: readonly SlotWork[]) => void;
-  /** How many runs may continue without a GPU. Default: none. */
-  readonly cpuSlotCount?: number;
-  /** Publishes the runs in CPU slots to the room. */
-  readonly cpuJobs?: (jobs: readonly CurrentJob[]) => void;
-  /** Called after every step with the time when each slot is expected to be free. */
-  readonly expect?: (freeAt: readonly (Instant | undefined)[]) => void;
 }
 
 export class JobService {
   readonly #options: JobServiceOptions;
+  readonly #collaborators: JobCollaborators;
   readonly #jobs: WorkerJobs;
   /** Queued inputs. Each step and all its effects finish before the next step begins. */
   readonly #inputs: JobInput[] = [];
@@ -126,7 +102,9 @@ export class JobService {
   #isStepping = false;
   #cleaning = Promise.resolve();
 
-  constructor(options: JobServiceOptions) {
+  constructor(options: JobServiceOptions, collaborators: JobCollaborators) {
+    const { slots, trainer, failover } = collaborators;
+    const { gpus, cpuSlotCount } = slots;
     const { folder, log, cacheBytesMax = CACHE_BYTES_MAX } = options;
     const { mounts = MountTable.none, maps = [] } = options;
     const partsFolder = join(folder, "parts");
@@ -134,7 +112,8 @@ export class JobService {
     const cache = new FileCache(join(folder, "cache"), cacheBytesMax);
     const dispatch = (input: JobInput) => this.#push(input);
     this.#options = options;
-    const offer = { ...options, slotCount: Math.max(1, options.gpus?.length ?? 0) };
+    this.#collaborators = collaborators;
+    const offer = { ...options, cpuSlotCount, slotCount: Math.max(1, gpus.length) };
     this.#jobs = new WorkerJobs({ offer, serveMs: options.serveMs });
     this.#tasks = tasks;
     this.#cache = cache;
@@ -143,8 +122,8 @@ export class JobService {
       cache,
       keepDays: options.keepDays ?? SPARE_DAYS,
       busyJobs: () => this.#store.busyJobs,
-      keeper: options.keeper,
-      storedInputs: options.storedInputs,
+      keeper: failover && (() => failover().keeper),
+      storedInputs: failover && (() => failover().keeper.storedInputs),
       clock: options.clock,
       checkClock: options.checkClock,
       log,
@@ -160,14 +139,17 @@ export class JobService {
       inputsBytesMax: options.inputsBytesMax,
     });
     const places = { cache, partsFolder, mounts };
-    const leftovers = new LeftoverWatch(options, tasks, dispatch);
-    this.#examination = new JobExamination(options, { preparation, places, tasks });
+    const leftovers = new LeftoverWatch({ ...options, gpus }, tasks, dispatch);
+    const examined = { ...collaborators, preparation, places, tasks };
+    this.#examination = new JobExamination(options, examined);
     this.#leftovers = leftovers;
     const review = (run: EndedRun) => this.#review(run);
-    this.#bench = new JobExecutor({ ...options, preparation, leftovers, review }, tasks, dispatch);
+    const executed = { ...options, gpus, trainer, preparation, leftovers, review };
+    this.#bench = new JobExecutor(executed, tasks, dispatch);
     const makeRoom = (bytes: number) => cleaner.makeRoom(bytes);
     const sessions = new ClientSessions({
-      storedInput: async (runId, entry) => await options.storedInputs?.().pathFor(runId, entry),
+      storedInput: async (runId, entry) =>
+        await failover?.().keeper.storedInputs.pathFor(runId, entry),
       inputsBytesMax: options.inputsBytesMax,
       partsFolder,
       cache,
@@ -186,9 +168,9 @@ export class JobService {
         sessions,
         tasks,
         cleaner,
-        delivered: options.delivered,
-        undelivered: options.undelivered,
-        diskFailed: options.diskFailed,
+        delivered: (runId) => failover?.().delivered(runId),
+        undelivered: (runId) => failover?.().undelivered(runId),
+        diskFailed: (jobId) => trainer.diskFailed(slots.positionsOf(jobId)),
       },
       dispatch,
     );
@@ -201,7 +183,8 @@ export class JobService {
    * @throws {Error} If the jobs folder cannot be read.
    */
   async recover(): Promise<readonly RecoveredJob[]> {
-    const { clock, gpus, log } = this.#options;
+    const { clock, log } = this.#options;
+    const { gpus } = this.#collaborators.slots;
     await this.#cache.refresh();
     const { left, unreadable } = await findStoredJobs(this.#archive, clock, log, gpus);
     await this.#bench.takeUp(left);
@@ -356,7 +339,7 @@ export class JobService {
       for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift()) {
         const effects = this.#jobs.step(next, this.#options.clock.now());
         for (const effect of effects) this.#perform(effect);
-        this.#options.expect?.(this.#jobs.freeAt);
+        this.#collaborators.slots.expect(this.#jobs.freeAt);
       }
     } finally {
       this.#isStepping = false;
@@ -364,8 +347,9 @@ export class JobService {
   }
 
   #perform(effect: JobEffect): void {
-    const { log, status } = this.#options;
-    this.#options.observe?.(effect);
+    const { slots, books, failover } = this.#collaborators;
+    books.observe(effect);
+    failover?.().observe(effect);
     switch (effect.type) {
       case "tell":
         return this.#sessions.tell(effect.linkId, effect.message);
@@ -378,17 +362,17 @@ export class JobService {
       case "end":
         return this.#bench.end(effect.jobId, effect.how);
       case "status":
-        return status(effect.slots);
+        return slots.setWork(effect.slots);
       case "left_gpu":
         return this.#bench.leftGpu(this.#store.folderOf(effect.jobId));
       case "cpu_jobs":
-        return this.#options.cpuJobs?.(effect.jobs);
+        return slots.setCpuJobs(effect.jobs);
       case "drained":
         return this.#drained.resolve();
       case "wake":
         return void this.#wake(effect);
       case "log":
-        return log.write(effect.level, effect.message, effect.fields);
+        return this.#options.log.write(effect.level, effect.message, effect.fields);
       default:
         return this.#store.perform(effect);
     }
@@ -415,7 +399,7 @@ export class JobService {
       isCrowdedOut = shortage === "quota" && order !== undefined &&
         await this.#cleaner.wasCrowded(runIdOf(order.mandate, order.number));
     }
-    return await this.#options.review?.({ ...run, verdict, isCrowdedOut }) ?? verdict;
+    return await this.#collaborators.trainer.review({ ...run, verdict, isCrowdedOut });
   }
 
   /** Checks that the machine has what a job needs. */

@@ -47,11 +47,11 @@ export interface JobStoreParts {
   readonly sessions: ClientSessions;
   readonly tasks: BackgroundTasks;
   readonly cleaner: StorageCleaner;
-  readonly delivered?: ((jobId: JobId) => void) | undefined;
+  readonly delivered: (jobId: JobId) => void;
   /** Called when a download has failed for a reason that may lie in the job's files. */
-  readonly undelivered?: ((jobId: JobId) => void) | undefined;
+  readonly undelivered: (jobId: JobId) => void;
   /** Called when a job's inputs could not be written to disk. */
-  readonly diskFailed?: ((jobId: JobId) => void) | undefined;
+  readonly diskFailed: (jobId: JobId) => void;
 }
 
 export class JobStore {
@@ -127,7 +127,7 @@ export class JobStore {
         await this.#parts.sessions.receive(linkId, { ...offer, jobId, manifest, folder, ready });
       } catch (error) {
         if (error instanceof Failure && error.kind === "job_refused") {
-          this.#parts.diskFailed?.(jobId);
+          this.#parts.diskFailed(jobId);
         }
         throw error;
       }
@@ -199,11 +199,11 @@ export class JobStore {
       try {
         const isSent = await this.#parts.sessions.send(linkId, download);
         if (!isSent || !isDelivery) return;
-        this.#parts.delivered?.(jobId);
+        this.#parts.delivered(jobId);
         await job.markFetched();
       } catch (error) {
         const isLinked = this.#parts.sessions.link(linkId) !== undefined;
-        if (isLinked && !(error instanceof ReceiverDiskFault)) this.#parts.undelivered?.(jobId);
+        if (isLinked && !(error instanceof ReceiverDiskFault)) this.#parts.undelivered(jobId);
         // A keeper abandons its copy as soon as the owner has the results.
         if (isDelivery || isLinked) throw error;
       } finally {

@@ -27,6 +27,7 @@ import { type PeerIdentity, temporaryIdentity } from "../../../lib/settings/cred
 import { FailoverService } from "../../../lib/worker/failover_service.ts";
 import { JobService } from "../../../lib/worker/jobs/job_service.ts";
 import { until } from "../../support/condition.ts";
+import { NO_BOOKS, standInSlots, standInTrainer } from "../../support/job_collaborators.ts";
 import type { SignalingLab } from "../../support/signaling_lab.ts";
 
 /** A worker that runs in the test process. */
@@ -61,14 +62,17 @@ export class InProcessWorker {
       runners,
       clock: systemClock,
       log: SILENT_LOG,
-      queueRefusal: (client, { job_id: jobId }, slot) => this.peer.refusalOf(client, jobId, slot),
-      status: (slots) => {
+    }, {
+      slots: standInSlots((slots) => {
         this.statuses.push(...slots.map(({ status }) => status));
         this.peer.tell(slots);
+      }),
+      trainer: standInTrainer(),
+      books: {
+        ...NO_BOOKS,
+        refusalOf: (client, { job_id: jobId }, slot) => this.peer.refusalOf(client, jobId, slot),
       },
-      observe: (effect) => failover.observe(effect),
-      delivered: (runId) => failover.delivered(runId),
-      keeper: () => failover.keeper,
+      failover: () => failover,
     });
     const metadata = () => ({
       tags: [],

@@ -22,6 +22,7 @@ import type { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { eventually } from "../../support/condition.ts";
 import { CLIENT, linkedPeers, type LinkEnd, WORKER } from "../../support/linked_peers.ts";
+import { NO_BOOKS, standInSlots, standInTrainer } from "../../support/job_collaborators.ts";
 import { supervisorEnded } from "../../support/supervisor_end.ts";
 
 /** The ID of every request. Tests match answers by type and job instead. */
@@ -226,10 +227,13 @@ export class JobServiceLab {
   }
 
   #newService(): JobService {
-    const { executable = "", python, gpus, serveMs, cacheBytesMax, runnerFault } = this.#options;
+    const { executable = "", python, serveMs, cacheBytesMax, runnerFault } = this.#options;
     const program = { path: executable, ...(python && { python }) };
+    const slots = standInSlots(([{ status, current_job: currentJob } = FREE_SLOT]) => {
+      this.statuses.push(status);
+      this.currentJob = currentJob;
+    }, this.#options);
     return new JobService({
-      cpuSlotCount: this.#options.cpuSlotCount ?? 0,
       folder: join(this.folder, "worker"),
       roomId: WORKER.roomId,
       findJob: this.#options.findJob,
@@ -238,8 +242,6 @@ export class JobServiceLab {
       runners: ["sleap-nn"],
       clock: systemClock,
       checkClock: () => Promise.resolve(undefined),
-      gpus,
-      ...(runnerFault === undefined ? {} : { runnerFault }),
       serveMs,
       ...(cacheBytesMax === undefined ? {} : { cacheBytesMax }),
       inputsBytesMax: this.#options.inputsBytesMax,
@@ -249,11 +251,7 @@ export class JobServiceLab {
           if (level === "warning") this.warnings.push(message);
         },
       },
-      status: ([{ status, current_job: currentJob } = FREE_SLOT]) => {
-        this.statuses.push(status);
-        this.currentJob = currentJob;
-      },
-    });
+    }, { slots, trainer: standInTrainer(runnerFault), books: NO_BOOKS });
   }
 
   jobFolder(jobId: JobId): string {
