@@ -11,18 +11,13 @@ import type { ShutdownPolicy } from "./jobs/shutdown_policy.ts";
 import type { ShutdownWaits } from "./shutdown_waits.ts";
 import type { WorkerInfo } from "./worker_description.ts";
 
-/** A worker's startup settings. */
-export interface WorkerOptions extends WorkerInfo {
-  readonly identity: PeerIdentity;
+/** The options that only repeat a flag or a setting. */
+export interface WorkerSettings {
   readonly rtc: RtcChoice;
   /** The lab's webhook, if this worker posts to it. */
   readonly webhook?: string | undefined;
-  /** Holds its persistent data. Only one worker may use it at a time. */
-  readonly folder: string;
   /** Whether it manages a pool, or a pool has started it. A pool needs its folders on a share. */
   readonly isInPool: boolean;
-  /** The installation's folder, for the room's ledger and the worker's timeline. */
-  readonly home: string;
   /** Whether the trainer must pass a self-test before the worker accepts jobs. */
   readonly isTrainerTried: boolean;
   /** Whether idle slots keep a Python with the trainer imported. */
@@ -34,15 +29,24 @@ export interface WorkerOptions extends WorkerInfo {
   readonly iceServers: readonly IceServer[];
   /** TCP port for direct connections: 0 for any free port, undefined for none. */
   readonly directPort: number | undefined;
-  /** Called once, when the worker has joined its room and knows whether its trainer works. */
-  readonly ready: (info: WorkerReady) => void;
-  readonly log: Log;
   /** Size of the input cache. Default: 20 GB. */
   readonly cacheBytesMax?: number;
   /** Maximum upload size per job. By default, only the disk limits it. */
   readonly inputsBytesMax?: number | undefined;
   /** How long downloaded results are kept. */
   readonly keepDays?: number | undefined;
+}
+
+/** Everything that a worker is started with. */
+export interface WorkerOptions extends WorkerInfo, WorkerSettings {
+  readonly identity: PeerIdentity;
+  /** Holds its persistent data. Only one worker may use it at a time. */
+  readonly folder: string;
+  /** The installation's folder, for the room's ledger and the worker's timeline. */
+  readonly home: string;
+  /** Called once, when the worker has joined its room and knows whether its trainer works. */
+  readonly ready: (info: WorkerReady) => void;
+  readonly log: Log;
   /** What happens to running jobs at shutdown. */
   readonly leaving: ShutdownPolicy;
   /**

@@ -15,7 +15,7 @@ import { lifetimeOptions } from "../option/lifetime_option.ts";
 import { logOptions } from "../option/log_option.ts";
 import { mapOption, mountOption } from "../option/mount_option.ts";
 import { keepDaysOption } from "../option/retention_option.ts";
-import { roomOptions } from "../option/room_option.ts";
+import { type RoomFlags, roomOptions } from "../option/room_option.ts";
 import { rtcOption } from "../option/rtc_option.ts";
 import { runnerChoice } from "../option/runner_option.ts";
 import { sandboxOption } from "../option/sandbox_option.ts";
@@ -123,6 +123,12 @@ export const upParser = merge(
 
 /** The parsed {@linkcode workerParser}. */
 export type WorkerFlags = InferValue<typeof workerParser>;
+/** The flags that a worker needs once its room is chosen. */
+export type ServedFlags =
+  & InferValue<typeof workerOptions>
+  & InferValue<typeof lifetimeOptions>
+  & InferValue<typeof logOptions>
+  & Partial<RoomFlags>;
 /** The parsed {@linkcode upParser}. */
 export type UpFlags = InferValue<typeof upParser>;
 

@@ -5,6 +5,7 @@ import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { openMounts } from "../../files/mounts/configured_mounts.ts";
+import type { MountTable } from "../../files/mounts/mount_table.ts";
 import { guardAgainstBrokenConnections } from "../../os/broken_connection.ts";
 import { systemClock } from "../../os/clock.ts";
 import { keepNativeHeapTrimmed } from "../../os/native_heap.ts";
@@ -16,34 +17,37 @@ import { smallAllocationWarning } from "../../pool/slurm/resource_request.ts";
 import { USER_CANNOT_WORK } from "../../protocol/member/invite_role.ts";
 import { discoverWorkers } from "../../remote/room/discovery.ts";
 import { type Config, installationFolder, loadConfig } from "../../settings/config.ts";
-import { loadIdentity } from "../../settings/credentials.ts";
+import { loadIdentity, type PeerIdentity } from "../../settings/credentials.ts";
 import { isSavedUser, type RoomAccess, roomAccessOf } from "../../settings/room_access.ts";
 import { makeDeviceFiles } from "../../worker/gpu/device_files.ts";
 import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { holdManagedTrainers } from "../../worker/install/trainer_store.ts";
+import type { ShutdownPolicy } from "../../worker/jobs/shutdown_policy.ts";
 import { type AtExit, ShutdownWaits } from "../../worker/shutdown_waits.ts";
+import type { Sandbox } from "../../worker/trainer/sandbox.ts";
 import {
   trainerLimitWarning,
   untestedShortcutWarning,
 } from "../../worker/trainer/trainer_limits.ts";
 import { withReportedVersion } from "../../worker/trainer/version_query.ts";
 import { runWorker } from "../../worker/worker.ts";
-import type { WorkerOptions, WorkerReady } from "../../worker/worker_options.ts";
+import type { WorkerReady, WorkerSettings } from "../../worker/worker_options.ts";
+import type { OfferedSlot } from "../../worker/worker_slots.ts";
 import { printError } from "../command/command.ts";
 import { openLog } from "../option/log_option.ts";
-import { type RoomFlags, roomLayer } from "../option/room_option.ts";
+import { roomLayer } from "../option/room_option.ts";
 import { rtcLayer } from "../option/rtc_option.ts";
 import { consentQuestion, needsSandbox } from "../option/sandbox_consent.ts";
 import { openSandbox, secretFiles } from "../option/sandbox_option.ts";
 import { offerTrainer } from "../option/trainer_offer.ts";
 import { workerLayer } from "../option/worker_layer.ts";
-import { gpuSetup } from "../setup/gpu_setup.ts";
+import { type GpuSetup, gpuSetup } from "../setup/gpu_setup.ts";
 import { mountsInSandbox, refuseMps } from "../setup/sandbox_limits.ts";
 import { claimPlace } from "../setup/worker_place.ts";
-import { runnerSetup } from "../setup/worker_setup.ts";
+import { type RunnerSetup, runnerSetup } from "../setup/worker_setup.ts";
 import { EXIT, exitCodeOf } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
-import { shutdownPolicyOf, type WorkerFlags } from "./worker_option.ts";
+import { type ServedFlags, shutdownPolicyOf, type WorkerFlags } from "./worker_option.ts";
 import { trainersOf } from "../../sleap/runner/trainer_choice.ts";
 
 /** Runs a worker in the room that the flags or settings name. */
@@ -62,17 +66,10 @@ export async function serveConfiguredRoom(
   return await serveRoom(flags, config, io, () => Promise.resolve({ room }), room);
 }
 
-type ServedFlags = Omit<WorkerFlags, keyof RoomFlags> & Partial<RoomFlags>;
-
-/** A worker that is about to join its room. */
-interface ServedWorker extends Pick<WorkerOptions, "takesOnlyOwnJobs"> {
-  readonly peerId: PeerId;
-}
-
 /** Returns the worker's room. Its `info` is added to the JSON ready line. */
 type RoomOpener = (
   log: Log,
-  worker: ServedWorker,
+  worker: { readonly peerId: PeerId; readonly takesOnlyOwnJobs: boolean },
   atExit: AtExit,
 ) => Promise<{ readonly room: RoomAccess; readonly info?: object; onReady?(): void }>;
 
@@ -82,24 +79,30 @@ interface WorkerCommand {
   readonly io: Io;
 }
 
-/** The options that follow from this computer's installation, before anything is logged. */
-type Installation = Pick<
-  WorkerOptions,
-  "home" | "identity" | "leaving" | "runners" | "executables" | "mounts"
->;
+/** What the worker has found on this computer. */
+interface Machine extends RunnerSetup {
+  readonly home: string;
+  readonly identity: PeerIdentity;
+  readonly leaving: ShutdownPolicy;
+  readonly mounts: MountTable;
+  readonly slots: readonly OfferedSlot[];
+  readonly log: Log;
+}
 
-/** What the worker claims on this computer. */
-type Claim = Pick<WorkerOptions, "name" | "folder" | "sandbox" | "takesOnlyOwnJobs">;
+/** A machine on which the worker has its name, its folder and the isolation of its jobs. */
+interface ClaimedMachine extends Machine {
+  readonly name: string;
+  readonly folder: string;
+  readonly sandbox: Sandbox | undefined;
+  readonly takesOnlyOwnJobs: boolean;
+}
 
-type Machine = Installation & Claim & Pick<WorkerOptions, "log"> & {
-  readonly gpus: Awaited<ReturnType<typeof gpuSetup>>;
-};
-
-/** The options that only repeat a flag or a setting. */
-type WorkerSettings = Omit<
-  WorkerOptions,
-  keyof Machine | "room" | "slots" | "ready" | "signal" | "secondInterrupt" | "waits"
->;
+/** A claimed machine whose worker can be stopped. */
+interface ServingMachine extends ClaimedMachine {
+  readonly gpus: GpuSetup;
+  readonly signal: AbortSignal;
+  readonly waits: ShutdownWaits;
+}
 
 /**
  * Runs a worker until it is stopped.
@@ -127,18 +130,16 @@ export async function serveRoom(
   const { log, stop } = await openLog(flags, io, "info");
   using _guard = guardAgainstBrokenConnections(log);
   using _trimming = keepNativeHeapTrimmed();
-  try {
-    await prepareProcess(log, io);
-    const locks = join(home, "gpus");
-    await using gpus = await gpuSetup(flags.gpus, config, { env: io.env, locks, log });
-    const machine = await claimMachine(command, { ...installation, gpus, log }, existingRoom);
-    const signal = io.interruption();
-    const waits = new ShutdownWaits(systemClock, log);
-    await waits.guard(serve(command, { ...machine, signal, waits }, openRoom), signal);
-    return EXIT.ok;
-  } finally {
-    stop();
-  }
+  using _log = { [Symbol.dispose]: stop };
+  await prepareProcess(log, io);
+  const locks = join(home, "gpus");
+  await using gpus = await gpuSetup(flags.gpus, config, { env: io.env, locks, log });
+  const machine = { ...installation, slots: gpus.slots, log };
+  const claimed = await claimMachine(command, machine, existingRoom);
+  const signal = io.interruption();
+  const waits = new ShutdownWaits(systemClock, log);
+  await waits.guard(serve(command, { ...claimed, gpus, signal, waits }, openRoom), signal);
+  return EXIT.ok;
 }
 
 async function prepareProcess(log: Log, io: Io): Promise<void> {
@@ -151,10 +152,10 @@ async function prepareProcess(log: Log, io: Io): Promise<void> {
 /** Chooses the worker's name and folder, and opens the sandbox that hides them from jobs. */
 async function claimMachine(
   { flags, config, io }: WorkerCommand,
-  known: Omit<Machine, keyof Claim>,
+  known: Machine,
   room: RoomAccess | undefined,
-): Promise<Machine> {
-  const { home, identity, executables, gpus, log } = known;
+): Promise<ClaimedMachine> {
+  const { home, identity, executables, slots, log } = known;
   const listWorkers = room && (async () => {
     const options = { identity, log, signal: io.interruption() };
     return (await discoverWorkers(room, {}, options)).list.workers;
@@ -162,18 +163,18 @@ async function claimMachine(
   const request = { gpus: flags.gpus, config, home, identity, listWorkers };
   const { name, folder } = await claimPlace(request, log);
   await io.reportServiceWorker?.({ name, folder });
-  const isUnqueried = gpus.slots.some(({ device, memoryMb }) => !device && memoryMb > 0);
+  const isUnqueried = slots.some(({ device, memoryMb }) => !device && memoryMb > 0);
   if (isUnqueried && needsSandbox(flags.runners, config)) await makeDeviceFiles({ env: io.env });
   const question = consentQuestion(io, flags.json);
   const context = { env: io.env, log, runners: flags.runners, question };
   const isolation = await openSandbox(config, context, {
     self: selfPlaces(io.env),
     commands: executables.commands,
-    gpus: gpus.slots.flatMap(({ device }) => device?.gpu ?? []),
+    gpus: slots.flatMap(({ device }) => device?.gpu ?? []),
     secrets: { folders: [home, folder], files: secretFiles(flags, io.env) },
   });
   const { sandbox } = isolation;
-  if (sandbox !== undefined) refuseMps(gpus.slots, io.env);
+  if (sandbox !== undefined) refuseMps(slots, io.env);
   const mounts = sandbox ? await mountsInSandbox(known.mounts, sandbox, log) : known.mounts;
   return { ...known, name, folder, ...isolation, mounts };
 }
@@ -181,14 +182,14 @@ async function claimMachine(
 /** Everything here may wait for a disk, a driver or the network, so it runs under the shutdown's guard. */
 async function serve(
   { flags, config, io }: WorkerCommand,
-  { gpus, ...machine }: Machine & Pick<WorkerOptions, "signal" | "waits">,
+  { gpus, ...machine }: ServingMachine,
   openRoom: RoomOpener,
 ): Promise<void> {
-  const { identity, name, takesOnlyOwnJobs, log, waits } = machine;
+  const { identity, name, takesOnlyOwnJobs, log, signal, waits } = machine;
   await using services = new AsyncDisposableStack();
   const atExit: AtExit = (subject, stop, limitMs) =>
     services.defer(() => waits.step(subject, stop(), limitMs));
-  const executables = await examineTrainers(machine);
+  const executables = await examineTrainers(machine, signal);
   const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
   const worker = { peerId: identity.peerIdOf(name), takesOnlyOwnJobs };
   const { room, info, onReady } = await openRoom(log, worker, atExit);
@@ -198,7 +199,7 @@ async function serve(
     ...machine,
     ...settingsOf(flags, config),
     room,
-    slots: gpus.slots,
+    tags: config.get("worker.tags")?.value ?? [],
     executables: { ...executables, hidesGpus },
     manager: new LifetimeWatch({ ...flags, clock: systemClock, log }),
     secondInterrupt: io.secondInterrupt(),
@@ -216,11 +217,9 @@ async function serve(
 
 /** Asks wrapper scripts for their versions, and warns of what each version cannot do. */
 async function examineTrainers(
-  { executables: found, home, log, signal }: Pick<
-    WorkerOptions,
-    "executables" | "home" | "log" | "signal"
-  >,
-): Promise<WorkerOptions["executables"]> {
+  { executables: found, home, log }: Machine,
+  signal: AbortSignal,
+): Promise<RunnerSetup["executables"]> {
   const executables = await withReportedVersion(found, { log, signal, spareFolder: home });
   const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
   for (const warning of [limits, ...trainersOf(executables).map(untestedShortcutWarning)]) {
@@ -232,7 +231,6 @@ async function examineTrainers(
 function settingsOf(flags: ServedFlags, config: Config): WorkerSettings {
   return {
     rtc: config.get("rtc")?.value ?? "auto",
-    tags: config.get("worker.tags")?.value ?? [],
     keepDays: config.get("worker.keep_results_days")?.value,
     // A pool posts the webhook for its workers, which read the same settings.
     webhook: flags.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
