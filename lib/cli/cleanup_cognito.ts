@@ -6,6 +6,8 @@ import { withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import {
+  type CleanupOptions,
+  type CleanupReport,
   cleanUsers,
   EMPTY_CLEANUP_REPORT,
   OLDER_THAN_MS_MIN,
@@ -67,97 +69,109 @@ export const cleanupCognitoCommand = defineCommand({
     const olderThanMs = requireDuration("--older-than", olderThan, OLDER_THAN_MS_MIN);
     const { CognitoPool } = await import("../../signaling/identity/user_pool.ts");
     const pool = new CognitoPool({ ...settings, attemptsMax: 1 });
+    using _pool = { [Symbol.dispose]: () => pool.close() };
     const signal = io.interruption();
-    const start = systemClock.now();
-    let info = EMPTY_CLEANUP_REPORT;
-    let isComplete = false;
-    const frame = (): CleanupFrame => ({
-      userPoolId: settings.userPoolId,
+    const { userPoolId } = settings;
+    const display = new CleanupDisplay({ userPoolId, olderThanMs, isDryRun }, json, io);
+    const age = formatDuration(olderThanMs);
+    io.err(`Searching ${userPoolId} for anonymous users inactive for ${age}`);
+    const report = await cleanUsers(pool, {
       olderThanMs,
       isDryRun,
-      isComplete,
-      tookMs: msBetween(start, systemClock.now()),
+      takesUuids,
+      clock: systemClock,
+      random: systemRandom,
+      wait: delay,
+      signal,
+      ...display.listeners,
+    }).catch((error: unknown) => {
+      display.printPartialReport();
+      throw explainPoolError(error);
     });
-    io.err(
-      `Searching ${settings.userPoolId} for anonymous users inactive for ` +
-        `${formatDuration(olderThanMs)}`,
-    );
-    try {
-      const isLive = io.isTerminal && !json;
-      const progress = isLive ? new ProgressBar(io, isDryRun) : undefined;
-      try {
-        info = await cleanUsers(pool, {
-          olderThanMs,
-          isDryRun,
-          takesUuids,
-          clock: systemClock,
-          random: systemRandom,
-          wait: delay,
-          signal,
-          ...(progress === undefined ? {} : { onCounted: (users) => progress.expect(users) }),
-          onDeleted: ({ username, createdAtMs }) => {
-            if (json || !isDryRun) return;
-            progress?.clear();
-            io.out(userLine(username, createdAtMs, isDryRun));
-          },
-          onProgress: (report) => {
-            info = report;
-            progress?.show(report);
-          },
-        });
-        isComplete = true;
-      } finally {
-        progress?.clear();
-        if (json && isComplete) {
-          io.out(JSON.stringify(reportJson(info, frame())));
-          for (const line of skippedLines(info)) io.err(line);
-        } else if (info.pages > 0) {
-          // `--json` prints exactly one object, which for a failed run is the error.
-          const print = json ? io.err : io.out;
-          for (const line of reportLines(info, frame())) print(line);
-        }
-      }
-    } catch (error) {
-      const isRefused = error instanceof PoolRefused;
-      if (isRefused || error instanceof PoolThrottled || error instanceof PoolLost) {
-        const kind = isRefused ? "room_refused" : "server_unreachable";
-        throw new Failure(kind, error.message, { cause: error.cause });
-      }
-      throw error;
-    } finally {
-      pool.close();
-    }
+    display.printReport(report);
     return EXIT.ok;
   },
 });
 
-/** A single terminal line that is redrawn in place. */
-class ProgressBar {
+/** Gives Cognito's errors their exit codes. Other errors are returned unchanged. */
+function explainPoolError(error: unknown): unknown {
+  const isRefused = error instanceof PoolRefused;
+  if (!(isRefused || error instanceof PoolThrottled || error instanceof PoolLost)) return error;
+  const kind = isRefused ? "room_refused" : "server_unreachable";
+  return new Failure(kind, error.message, { cause: error.cause });
+}
+
+type CleanupRequest = Pick<CleanupFrame, "userPoolId" | "olderThanMs" | "isDryRun">;
+
+/** Prints a cleanup's report. On a terminal, one line that is redrawn in place shows its progress. */
+class CleanupDisplay {
+  readonly #request: CleanupRequest;
+  readonly #isJson: boolean;
+  readonly #isLive: boolean;
   readonly #io: Io;
-  readonly #isDryRun: boolean;
+  readonly #start = systemClock.now();
+  #progress = EMPTY_CLEANUP_REPORT;
+  /** The number of users that corresponds to 100%. */
   #usersMax = 0;
   #drawnAt = FAR_PAST;
 
-  constructor(io: Io, isDryRun: boolean) {
+  constructor(request: CleanupRequest, isJson: boolean, io: Io) {
+    this.#request = request;
+    this.#isJson = isJson;
+    this.#isLive = io.isTerminal && !isJson;
     this.#io = io;
-    this.#isDryRun = isDryRun;
   }
 
-  /** Sets the number of users that corresponds to 100%. */
-  expect(users: number): void {
-    this.#usersMax = users;
+  get listeners(): Pick<CleanupOptions, "onCounted" | "onDeleted" | "onProgress"> {
+    return {
+      // Counting takes a request and a permission, and only the progress bar needs it.
+      ...(this.#isLive && { onCounted: (users: number) => this.#usersMax = users }),
+      onDeleted: ({ username, createdAtMs }) => {
+        const { isDryRun } = this.#request;
+        if (this.#isJson || !isDryRun) return;
+        this.#clearBar();
+        this.#io.out(userLine(username, createdAtMs, isDryRun));
+      },
+      onProgress: (progress) => {
+        this.#progress = progress;
+        this.#drawBar();
+      },
+    };
   }
 
-  show(info: Parameters<typeof progressLine>[0]): void {
+  printReport(report: CleanupReport): void {
+    this.#clearBar();
+    const frame = this.#frame(true);
+    if (this.#isJson) {
+      this.#io.out(JSON.stringify(reportJson(report, frame)));
+      for (const line of skippedLines(report)) this.#io.err(line);
+    } else for (const line of reportLines(report, frame)) this.#io.out(line);
+  }
+
+  /** Prints what a cleanup had done before it failed or was interrupted. */
+  printPartialReport(): void {
+    this.#clearBar();
+    if (this.#progress.pages === 0) return;
+    // `--json` prints exactly one object, which for a failed run is the error.
+    const print = this.#isJson ? this.#io.err : this.#io.out;
+    for (const line of reportLines(this.#progress, this.#frame(false))) print(line);
+  }
+
+  #frame(isComplete: boolean): CleanupFrame {
+    return { ...this.#request, isComplete, tookMs: msBetween(this.#start, systemClock.now()) };
+  }
+
+  #drawBar(): void {
     const now = systemClock.now();
-    if (msBetween(this.#drawnAt, now) < DRAW_INTERVAL_MS) return;
+    if (!this.#isLive || msBetween(this.#drawnAt, now) < DRAW_INTERVAL_MS) return;
     this.#drawnAt = now;
     const { columns } = this.#io;
-    const line = progressLine(info, this.#usersMax, { columns, isDryRun: this.#isDryRun });
+    const { isDryRun } = this.#request;
+    const line = progressLine(this.#progress, this.#usersMax, { columns, isDryRun });
     this.#io.draw(`\r${line}\u001b[K`);
   }
 
-  clear(): void {
-    this.#io.draw("\r\u001b[K");
+  #clearBar(): void {
+    if (this.#isLive) this.#io.draw("\r\u001b[K");
   }
 }

@@ -12,10 +12,7 @@ import { UsageError } from "../base/usage_error.ts";
 import { isLoopbackUrl } from "../net/room/lan_address.ts";
 import { shellWord } from "../os/shell_word.ts";
 import { encodeInvite } from "../protocol/signal/invite.ts";
-import { createRoom } from "../remote/room/room_api.ts";
-import { FOR_EVERYONE, RoomOwner } from "../remote/room/room_owner.ts";
-import { installationFolder, loadConfig } from "../settings/config.ts";
-import { newRoomSecret } from "../settings/credentials.ts";
+import { loadConfig } from "../settings/config.ts";
 import { readAuthority } from "../settings/server_trust.ts";
 import { cleanText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
@@ -24,7 +21,7 @@ import { runCreateRoom } from "./legacy/room_commands.ts";
 import { requireRoomSeconds } from "./option/duration_value.ts";
 import { InviteFile } from "./room/invite_file.ts";
 import { caOption, serverLayer, serverOption } from "./option/room_option.ts";
-import { savedRooms, selectRoom } from "./room/saved_room.ts";
+import { createOwnedRoom, type NewRoom } from "./room/room_creation.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { jsonOption } from "./terminal/toggle.ts";
@@ -81,49 +78,23 @@ export const createRoomCommand = defineCommand({
     io.err(`Creating a room at ${server}`);
     const ca = config.get("ca");
     const authority = ca === undefined ? undefined : readAuthority(ca);
-    const signal = io.interruption();
-    const room = await createRoom(server, { name, ttlSeconds, maxWorkers, signal, authority });
-    const home = installationFolder(io.env);
-    const secret = newRoomSecret();
-    const { roomId, expiresAt } = room;
-    const own = { server, room_id: roomId, token: room.token, secret };
-    const rooms = savedRooms(io);
-    let isSaved = false;
-    try {
-      await rooms.save({ invite: own, name: name?.trim(), authority });
-      await selectRoom(roomId, io);
-      isSaved = true;
-    } catch (error) {
-      io.err(`Could not save the room (${error}). The invite below is the owner key.`);
+    const room = await createOwnedRoom(server, { name, ttlSeconds, maxWorkers, authority }, io);
+    if (!room.saving.ok) {
+      io.err(`Could not save the room (${room.saving.error}). The invite below is the owner key.`);
     }
-    const access = { server, roomId, token: room.token, secret, ...(authority && { authority }) };
-    const shared = isSaved ? await new RoomOwner(access, signal, home).invite(FOR_EVERYONE) : own;
-    const { token } = shared;
-    const invite = encodeInvite(shared);
+    const { room_id, token, secret } = room.invite;
+    const invite = encodeInvite(room.invite);
     file?.write(invite);
     const info = {
       server,
-      room_id: roomId,
+      room_id,
       name: name ?? null,
-      expires_at: expiresAt,
+      expires_at: room.expiresAt,
       ...(file === undefined ? { token, secret, invite } : { invite_file: file.path }),
     };
     if (json) io.out(JSON.stringify(info));
     else await printRoom(info, invite, file, io);
-    if (isLoopbackUrl(server)) {
-      io.err(
-        `Only this computer can reach ${server}. For other computers, give --server an address that they can reach.`,
-      );
-    }
-    if (authority !== undefined) {
-      io.err("Each computer also needs the CA certificate: sleap-rtc join --ca FILE");
-    }
-    io.err(
-      isSaved
-        ? "This computer owns the room and now uses it. " +
-          `Back up the owner key: ${cleanText(rooms.ownerKeyPath(roomId))}`
-        : "Keep the invite safe. It cannot be recovered.",
-    );
+    printAdvice(room, authority, io);
     return EXIT.ok;
   },
 });
@@ -150,6 +121,24 @@ async function printRoom(
   if (!io.isTerminal) return;
   const { qrLines } = await import("./view/qr_code.ts");
   for (const line of qrLines(invite, io)) io.out(line);
+}
+
+function printAdvice(
+  { invite: { server }, saving }: NewRoom,
+  authority: string | undefined,
+  io: Io,
+): void {
+  if (isLoopbackUrl(server)) {
+    io.err(
+      `Only this computer can reach ${server}. For other computers, give --server an address that they can reach.`,
+    );
+  }
+  if (authority !== undefined) {
+    io.err("Each computer also needs the CA certificate: sleap-rtc join --ca FILE");
+  }
+  if (!saving.ok) return io.err("Keep the invite safe. It cannot be recovered.");
+  const path = cleanText(saving.ownerKeyPath);
+  io.err(`This computer owns the room and now uses it. Back up the owner key: ${path}`);
 }
 
 function nextSteps(inviteFile: string | undefined): readonly string[] {

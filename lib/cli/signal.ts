@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
 import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
@@ -32,6 +33,7 @@ import {
   storeOf,
   tlsOf,
 } from "./option/signal_option.ts";
+import type { SignalingOptions } from "./setup/server_start.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
@@ -80,59 +82,73 @@ export const signalCommand = defineCommand({
   parser: signalParser,
   isLongRunning: () => true,
   async run(flags, io) {
-    const { host, port, data, json, isProxied, roomsMax, pendingPerAddressMax, relayRate } = flags;
-    const publicUrl = flags.publicUrl === undefined
-      ? undefined
-      : addressOf("--public-url", flags.publicUrl);
-    const cluster = clusterOf(flags, io.env);
-    if (flags.legacy && cluster !== undefined) {
-      throw new UsageError("--legacy works on a single server. Remove --legacy or --cluster.");
-    }
-    const options = {
-      cluster,
-      hasLegacyRooms: flags.legacy,
-      store: storeOf(flags, io.env, cluster?.url),
-      identity: identityProviderOf(flags, io.env),
-      rollout: rolloutOf(flags.registryPercent, io.env),
-      tls: await tlsOf(flags),
-      publicUrl,
-      metricsToken: await metricsTokenOf(flags.metricsTokenFile),
-      isProxied,
-      ...await linkHelpOf(flags),
-      limits: { roomsMax, pendingPerAddressMax, relayBytesPerSecond: relayRate * 1e6 },
-    };
-    if (flags.tlsKey !== undefined) await warnIfShared(flags.tlsKey, "the server's key", io.err);
-    if (flags.metricsTokenFile !== undefined) {
-      await warnIfShared(flags.metricsTokenFile, "the metrics token", io.err);
-    }
-    const dataFolder = data ?? join(installationFolder(io.env), "signal");
-    const interruption = io.interruption();
+    const options = await serverOptionsOf(flags, io);
+    const signal = io.interruption();
     const { log, stop } = await openLog(flags, io, "info");
     using _guard = guardAgainstBrokenConnections(log);
+    using _log = { [Symbol.dispose]: stop };
+    const { startServer } = await import("./setup/server_start.ts");
+    const server = await startServer({ ...options, signal }, log);
     try {
-      const { startServer } = await import("./setup/server_start.ts");
-      const place = { hostname: host, port, dataFolder };
-      const server = await startServer({ ...place, ...options, signal: interruption }, log);
-      try {
-        // Keep the permission on AWS, whose SDK may run a program to refresh expired credentials.
-        const isOnAws = flags.store === "dynamodb" || options.identity !== undefined;
-        // Without all permissions, Deno resolves each path on the main thread, even for an
-        // asynchronous call, so a share that hangs would freeze the server.
-        const usesShare = options.store === "sqlite" && await isOnShare(dataFolder);
-        if (!isOnAws && !usesShare) await dropPermissions();
-        await logPermissions(log);
-        io.reportService?.({ phase: { type: "ready" } });
-        announce(publicUrl ?? server.url, json, io);
-        if (!interruption.aborted) await once(interruption, "abort");
-      } finally {
-        await server.stop();
-      }
-      return EXIT.ok;
+      if (!await needsPermissions(options)) await dropPermissions();
+      await logPermissions(log);
+      io.reportService?.({ phase: { type: "ready" } });
+      announce(options.publicUrl ?? server.url, flags.json, io);
+      if (!signal.aborted) await once(signal, "abort");
     } finally {
-      stop();
+      await server.stop();
     }
+    return EXIT.ok;
   },
 });
+
+/** Validates the flags, and warns of files with secrets that other users can read. */
+async function serverOptionsOf(
+  flags: InferValue<typeof signalParser>,
+  io: Io,
+): Promise<SignalingOptions> {
+  const { host, port, data, isProxied, roomsMax, pendingPerAddressMax, relayRate } = flags;
+  const publicUrl = flags.publicUrl === undefined
+    ? undefined
+    : addressOf("--public-url", flags.publicUrl);
+  const cluster = clusterOf(flags, io.env);
+  if (flags.legacy && cluster !== undefined) {
+    throw new UsageError("--legacy works on a single server. Remove --legacy or --cluster.");
+  }
+  const options = {
+    hostname: host,
+    port,
+    cluster,
+    hasLegacyRooms: flags.legacy,
+    store: storeOf(flags, io.env, cluster?.url),
+    identity: identityProviderOf(flags, io.env),
+    rollout: rolloutOf(flags.registryPercent, io.env),
+    tls: await tlsOf(flags),
+    publicUrl,
+    metricsToken: await metricsTokenOf(flags.metricsTokenFile),
+    isProxied,
+    ...await linkHelpOf(flags),
+    limits: { roomsMax, pendingPerAddressMax, relayBytesPerSecond: relayRate * 1e6 },
+  };
+  if (flags.tlsKey !== undefined) await warnIfShared(flags.tlsKey, "the server's key", io.err);
+  if (flags.metricsTokenFile !== undefined) {
+    await warnIfShared(flags.metricsTokenFile, "the metrics token", io.err);
+  }
+  return { ...options, dataFolder: data ?? join(installationFolder(io.env), "signal") };
+}
+
+/** Whether a server that has started must keep the permissions to run programs and native code. */
+async function needsPermissions(
+  { store, identity, dataFolder }: SignalingOptions,
+): Promise<boolean> {
+  // The SDK of AWS may run a program to refresh expired credentials.
+  if (identity !== undefined || (typeof store === "object" && store.kind === "dynamodb")) {
+    return true;
+  }
+  // Without all permissions, Deno resolves each path on the main thread, even for an asynchronous
+  // call, so a share that hangs would freeze the server.
+  return store === "sqlite" && await isOnShare(dataFolder);
+}
 
 function announce(url: string, isJson: boolean, io: Io): void {
   try {

@@ -12,6 +12,8 @@ import { FolderClaim, keepRenewing, type Rival } from "../../os/folder_claim.ts"
 import { delay } from "../../os/pause.ts";
 import { listeningHost } from "./listening_host.ts";
 
+export type { SignalingOptions };
+
 export async function startServer(options: SignalingOptions, log: Log): Promise<SignalingServer> {
   const announced = options.isProxied ? undefined : options.publicUrl;
   const warn = (sentence: string) => log.write("warning", sentence);
