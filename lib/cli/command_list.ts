@@ -1,350 +1,366 @@
 /** Lists the commands and loads each on demand, which keeps `--help` fast. */
 
-import type { Command, CommandEntry } from "./command/command.ts";
-
-/**
- * Commands that start with all permissions, because they start trainers, inspect processes, open
- * peer links or call AWS. Those that only need them at startup drop them afterwards.
- */
-const KEEP_RIGHTS: readonly string[] = [
-  "signal",
-  "up",
-  "service",
-  "worker",
-  "drain",
-  "pool",
-  "trainer",
-  "room",
-  "discover",
-  "top",
-  "dashboard",
-  "gui",
-  "train",
-  "track",
-  "models",
-  "run",
-  "jobs",
-  "status",
-  "logs",
-  "rerun",
-  "completion",
-  "why",
-  "doctor",
-  "history",
-  "usage",
-  "hold",
-  "limits",
-  "timeline",
-  "support-bundle",
-  "follow",
-  "stop",
-  "cancel",
-  "results",
-  "review",
-  "export",
-  "cleanup-cognito",
-  "demo",
-  "version",
-  "trainer-supervisor",
-  "job-stages",
-  "notifier",
-  "background",
-  "service-host",
-];
-
-function entry(name: string, purpose: string, load: () => Promise<Command>): CommandEntry {
-  return { name, purpose, isHidden: false, keepsRights: KEEP_RIGHTS.includes(name), load };
-}
+import type { CommandEntry } from "./command/command.ts";
 
 /** The commands that the overview lists, by heading, with everyday tasks first. */
 const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   "Get started": [
-    entry(
-      "demo",
-      "Try a server, workers and a training job on this computer",
-      async () => (await import("./demo.ts")).demoCommand,
-    ),
-    entry(
-      "join",
-      "Join a room with an invite and remember it",
-      async () => (await import("./join.ts")).joinCommand,
-    ),
-    entry(
-      "status",
-      "Show your room, its free GPUs and your jobs",
-      async () => (await import("./status.ts")).statusCommand,
-    ),
+    {
+      name: "demo",
+      purpose: "Try a server, workers and a training job on this computer",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./demo.ts")).demoCommand,
+    },
+    {
+      name: "join",
+      purpose: "Join a room with an invite and remember it",
+      isMain: true,
+      load: async () => (await import("./join.ts")).joinCommand,
+    },
+    {
+      name: "status",
+      purpose: "Show your room, its free GPUs and your jobs",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./status.ts")).statusCommand,
+    },
   ],
   "Train and track": [
-    entry(
-      "gui",
-      "Open SLEAP, and run its training and inference on workers",
-      async () => (await import("./gui.ts")).guiCommand,
-    ),
-    entry(
-      "train",
-      "Train a model on a worker and download the results",
-      async () => (await import("./train.ts")).trainCommand,
-    ),
-    entry(
-      "track",
-      "Track animals in videos with a trained model",
-      async () => (await import("./track.ts")).trackCommand,
-    ),
-    entry(
-      "models",
-      "List your project's and your lab's models, or publish one",
-      async () => (await import("./models.ts")).modelsCommand,
-    ),
-    entry(
-      "review",
-      "Collect a job's worst predictions in a project, to correct them in SLEAP",
-      async () => (await import("./review.ts")).reviewCommand,
-    ),
-    entry(
-      "export",
-      "Write one current table for each recording of a study",
-      async () => (await import("./export.ts")).exportStudyCommand,
-    ),
-    entry(
-      "run",
-      "Run one of a worker's custom commands on your files",
-      async () => (await import("./run.ts")).runCommand,
-    ),
+    {
+      name: "gui",
+      purpose: "Open SLEAP, and run its training and inference on workers",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./gui.ts")).guiCommand,
+    },
+    {
+      name: "train",
+      purpose: "Train a model on a worker and download the results",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./train.ts")).trainCommand,
+    },
+    {
+      name: "track",
+      purpose: "Track animals in videos with a trained model",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./track.ts")).trackCommand,
+    },
+    {
+      name: "models",
+      purpose: "List your project's and your lab's models, or publish one",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./models.ts")).modelsCommand,
+    },
+    {
+      name: "review",
+      purpose: "Collect a job's worst predictions in a project, to correct them in SLEAP",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./review.ts")).reviewCommand,
+    },
+    {
+      name: "export",
+      purpose: "Write one current table for each recording of a study",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./export.ts")).exportStudyCommand,
+    },
+    {
+      name: "run",
+      purpose: "Run one of a worker's custom commands on your files",
+      keepsRights: true,
+      load: async () => (await import("./run.ts")).runCommand,
+    },
   ],
   "Manage jobs": [
-    entry(
-      "jobs",
-      "List the room's jobs and those submitted from this computer",
-      async () => (await import("./jobs.ts")).jobsCommand,
-    ),
-    entry(
-      "follow",
-      "Show a job's progress and download its results",
-      async () => (await import("./follow.ts")).followCommand,
-    ),
-    entry(
-      "results",
-      "Download a job's results, or the files from a failed job",
-      async () => (await import("./results.ts")).resultsCommand,
-    ),
-    entry(
-      "logs",
-      "Print a job's output",
-      async () => (await import("./logs.ts")).logsCommand,
-    ),
-    entry(
-      "why",
-      "Show why a job is queued or has failed, or what made a table",
-      async () => (await import("./why.ts")).whyCommand,
-    ),
-    entry(
-      "rerun",
-      "Submit a job again, or the failed videos of a batch",
-      async () => (await import("./rerun.ts")).rerunCommand,
-    ),
-    entry(
-      "stop",
-      "Stop a job early and keep its results",
-      async () => (await import("./job_end.ts")).stopCommand,
-    ),
-    entry(
-      "cancel",
-      "Cancel a queued or running job and discard its results",
-      async () => (await import("./job_end.ts")).cancelCommand,
-    ),
+    {
+      name: "jobs",
+      purpose: "List the room's jobs and those submitted from this computer",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./jobs.ts")).jobsCommand,
+    },
+    {
+      name: "follow",
+      purpose: "Show a job's progress and download its results",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./follow.ts")).followCommand,
+    },
+    {
+      name: "results",
+      purpose: "Download a job's results, or the files from a failed job",
+      keepsRights: true,
+      load: async () => (await import("./results.ts")).resultsCommand,
+    },
+    {
+      name: "logs",
+      purpose: "Print a job's output",
+      keepsRights: true,
+      load: async () => (await import("./logs.ts")).logsCommand,
+    },
+    {
+      name: "why",
+      purpose: "Show why a job is queued or has failed, or what made a table",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./why.ts")).whyCommand,
+    },
+    {
+      name: "rerun",
+      purpose: "Submit a job again, or the failed videos of a batch",
+      keepsRights: true,
+      load: async () => (await import("./rerun.ts")).rerunCommand,
+    },
+    {
+      name: "stop",
+      purpose: "Stop a job early and keep its results",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./job_end.ts")).stopCommand,
+    },
+    {
+      name: "cancel",
+      purpose: "Cancel a queued or running job and discard its results",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./job_end.ts")).cancelCommand,
+    },
   ],
   "See and share the GPUs": [
-    entry(
-      "top",
-      "Watch workers, jobs and connections live",
-      async () => (await import("./top.ts")).topCommand,
-    ),
-    entry(
-      "discover",
-      "List the workers in a room",
-      async () => (await import("./discover.ts")).discoverCommand,
-    ),
-    entry(
-      "hold",
-      "Reserve a worker for your own jobs",
-      async () => (await import("./hold.ts")).holdCommand,
-    ),
-    entry(
-      "history",
-      "List past jobs and who submitted them",
-      async () => (await import("./history.ts")).historyCommand,
-    ),
-    entry(
-      "usage",
-      "Show GPU hours by person and week",
-      async () => (await import("./usage.ts")).usageCommand,
-    ),
+    {
+      name: "top",
+      purpose: "Watch workers, jobs and connections live",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./top.ts")).topCommand,
+    },
+    {
+      name: "discover",
+      purpose: "List the workers in a room",
+      keepsRights: true,
+      load: async () => (await import("./discover.ts")).discoverCommand,
+    },
+    {
+      name: "hold",
+      purpose: "Reserve a worker for your own jobs",
+      keepsRights: true,
+      load: async () => (await import("./hold.ts")).holdCommand,
+    },
+    {
+      name: "history",
+      purpose: "List past jobs and who submitted them",
+      keepsRights: true,
+      load: async () => (await import("./history.ts")).historyCommand,
+    },
+    {
+      name: "usage",
+      purpose: "Show GPU hours by person and week",
+      keepsRights: true,
+      load: async () => (await import("./usage.ts")).usageCommand,
+    },
   ],
   "Set up a lab": [
-    entry(
-      "up",
-      "Start a server, a room and a worker on this computer",
-      async () => (await import("./up.ts")).upCommand,
-    ),
-    entry(
-      "service",
-      "Run a command such as up or worker as a background service",
-      async () => (await import("./service.ts")).serviceCommand,
-    ),
-    entry(
-      "signal",
-      "Run a signaling server",
-      async () => (await import("./signal.ts")).signalCommand,
-    ),
-    entry(
-      "create-room",
-      "Create a room and its invite",
-      async () => (await import("./create_room.ts")).createRoomCommand,
-    ),
-    entry(
-      "invite",
-      "Create a personal invite to a room",
-      async () => (await import("./invite.ts")).inviteCommand,
-    ),
-    entry(
-      "worker",
-      "Share this computer's GPUs with a room",
-      async () => (await import("./worker.ts")).workerCommand,
-    ),
-    entry(
-      "pool",
-      "Start workers on a Slurm cluster when jobs are queued",
-      async () => (await import("./pool.ts")).poolCommand,
-    ),
+    {
+      name: "up",
+      purpose: "Start a server, a room and a worker on this computer",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./up.ts")).upCommand,
+    },
+    {
+      name: "service",
+      purpose: "Run a command such as up or worker as a background service",
+      keepsRights: true,
+      load: async () => (await import("./service.ts")).serviceCommand,
+    },
+    {
+      name: "signal",
+      purpose: "Run a signaling server",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./signal.ts")).signalCommand,
+    },
+    {
+      name: "create-room",
+      purpose: "Create a room and its invite",
+      isMain: true,
+      load: async () => (await import("./create_room.ts")).createRoomCommand,
+    },
+    {
+      name: "invite",
+      purpose: "Create a personal invite to a room",
+      load: async () => (await import("./invite.ts")).inviteCommand,
+    },
+    {
+      name: "worker",
+      purpose: "Share this computer's GPUs with a room",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./worker.ts")).workerCommand,
+    },
+    {
+      name: "pool",
+      purpose: "Start workers on a Slurm cluster when jobs are queued",
+      keepsRights: true,
+      load: async () => (await import("./pool.ts")).poolCommand,
+    },
   ],
   "Maintain a lab": [
-    entry(
-      "trainer",
-      "Install, list or remove sleap-nn for this computer's workers",
-      async () => (await import("./trainer.ts")).trainerCommand,
-    ),
-    entry(
-      "room",
-      "Manage a room and its members",
-      async () => (await import("./room.ts")).roomCommand,
-    ),
-    entry(
-      "extend-room",
-      "Extend the time until a room expires",
-      async () => (await import("./extend_room.ts")).extendRoomCommand,
-    ),
-    entry(
-      "limits",
-      "Show or set weekly limits on high priority and holds",
-      async () => (await import("./limits.ts")).limitsCommand,
-    ),
-    entry(
-      "drain",
-      "Stop a worker on this computer from accepting new jobs",
-      async () => (await import("./drain.ts")).drainCommand,
-    ),
-    entry(
-      "clean",
-      "Show and free the disk space that jobs use here",
-      async () => (await import("./clean.ts")).cleanCommand,
-    ),
-    entry(
-      "bench-server",
-      "Load-test a signaling server",
-      async () => (await import("./bench_server.ts")).benchServerCommand,
-    ),
-    entry(
-      "cleanup-cognito",
-      "Delete inactive anonymous users from Amazon Cognito",
-      async () => (await import("./cleanup_cognito.ts")).cleanupCognitoCommand,
-    ),
+    {
+      name: "trainer",
+      purpose: "Install, list or remove sleap-nn for this computer's workers",
+      keepsRights: true,
+      load: async () => (await import("./trainer.ts")).trainerCommand,
+    },
+    {
+      name: "room",
+      purpose: "Manage a room and its members",
+      keepsRights: true,
+      load: async () => (await import("./room.ts")).roomCommand,
+    },
+    {
+      name: "extend-room",
+      purpose: "Extend the time until a room expires",
+      isMain: true,
+      load: async () => (await import("./extend_room.ts")).extendRoomCommand,
+    },
+    {
+      name: "limits",
+      purpose: "Show or set weekly limits on high priority and holds",
+      keepsRights: true,
+      load: async () => (await import("./limits.ts")).limitsCommand,
+    },
+    {
+      name: "drain",
+      purpose: "Stop a worker on this computer from accepting new jobs",
+      keepsRights: true,
+      load: async () => (await import("./drain.ts")).drainCommand,
+    },
+    {
+      name: "clean",
+      purpose: "Show and free the disk space that jobs use here",
+      load: async () => (await import("./clean.ts")).cleanCommand,
+    },
+    {
+      name: "bench-server",
+      purpose: "Load-test a signaling server",
+      load: async () => (await import("./bench_server.ts")).benchServerCommand,
+    },
+    {
+      name: "cleanup-cognito",
+      purpose: "Delete inactive anonymous users from Amazon Cognito",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./cleanup_cognito.ts")).cleanupCognitoCommand,
+    },
   ],
   "Troubleshoot": [
-    entry(
-      "doctor",
-      "Diagnose failed or slow connections to workers",
-      async () => (await import("./doctor.ts")).doctorCommand,
-    ),
-    entry(
-      "timeline",
-      "Show the workers' event logs in time order",
-      async () => (await import("./timeline.ts")).timelineCommand,
-    ),
-    entry(
-      "support-bundle",
-      "Collect diagnostics for a bug report, without secrets",
-      async () => (await import("./support_bundle.ts")).supportBundleCommand,
-    ),
+    {
+      name: "doctor",
+      purpose: "Diagnose failed or slow connections to workers",
+      keepsRights: true,
+      load: async () => (await import("./doctor.ts")).doctorCommand,
+    },
+    {
+      name: "timeline",
+      purpose: "Show the workers' event logs in time order",
+      keepsRights: true,
+      load: async () => (await import("./timeline.ts")).timelineCommand,
+    },
+    {
+      name: "support-bundle",
+      purpose: "Collect diagnostics for a bug report, without secrets",
+      keepsRights: true,
+      load: async () => (await import("./support_bundle.ts")).supportBundleCommand,
+    },
   ],
   "Other": [
-    entry(
-      "version",
-      "Show version and system information",
-      async () => (await import("./version.ts")).versionCommand,
-    ),
-    entry(
-      "completion",
-      "Print a shell completion script",
-      async () => (await import("./completion.ts")).completionCommand(COMMANDS),
-    ),
+    {
+      name: "version",
+      purpose: "Show version and system information",
+      keepsRights: true,
+      load: async () => (await import("./version.ts")).versionCommand,
+    },
+    {
+      name: "completion",
+      purpose: "Print a shell completion script",
+      keepsRights: true,
+      load: async () => (await import("./completion.ts")).completionCommand(COMMANDS),
+    },
   ],
 };
 
 /** All commands: those of the overview in its order, then the hidden ones. */
 export const COMMANDS: readonly CommandEntry[] = [
   ...Object.values(GROUPS).flat(),
-  ...[
-    entry(
-      "demo-trainer",
-      "Train a small linear model for the demo",
-      async () => (await import("./hidden_commands/demo_trainer.ts")).demoTrainerCommand,
-    ),
-    entry(
-      "trainer-supervisor",
-      "Start a job's trainer and record its exit status (used by workers)",
-      async () =>
-        (await import("./hidden_commands/trainer_supervisor.ts")).trainerSupervisorCommand,
-    ),
-    entry(
-      "demo-tracker",
-      "Predict keypoints with a model from the demo trainer",
-      async () => (await import("./hidden_commands/demo_tracker.ts")).demoTrackerCommand,
-    ),
-    entry(
-      "notifier",
-      "Send a notification read from standard input (used by --notify)",
-      async () => (await import("./hidden_commands/notifier.ts")).notifierCommand,
-    ),
-    entry(
-      "background",
-      "Download the results of detached jobs (used by --detach)",
-      async () => (await import("./hidden_commands/background.ts")).backgroundCommand,
-    ),
-    entry(
-      "job-stages",
-      "Run the stages of a job in order",
-      async () => (await import("./hidden_commands/job_stages.ts")).jobStagesCommand,
-    ),
-    entry(
-      "job-tables",
-      "Write the CSV or analysis files of a job",
-      async () => (await import("./hidden_commands/job_tables.ts")).jobTablesCommand,
-    ),
-    entry(
-      "service-host",
-      "Run a command without a window and log its output (used by Windows services)",
-      async () => (await import("./hidden_commands/service_host.ts")).serviceHostCommand,
-    ),
-  ].map((one) => ({ ...one, isHidden: true })),
+  {
+    name: "demo-trainer",
+    purpose: "Train a small linear model for the demo",
+    isHidden: true,
+    load: async () => (await import("./hidden_commands/demo_trainer.ts")).demoTrainerCommand,
+  },
+  {
+    name: "trainer-supervisor",
+    purpose: "Start a job's trainer and record its exit status (used by workers)",
+    isHidden: true,
+    keepsRights: true,
+    load: async () =>
+      (await import("./hidden_commands/trainer_supervisor.ts")).trainerSupervisorCommand,
+  },
+  {
+    name: "demo-tracker",
+    purpose: "Predict keypoints with a model from the demo trainer",
+    isHidden: true,
+    load: async () => (await import("./hidden_commands/demo_tracker.ts")).demoTrackerCommand,
+  },
+  {
+    name: "notifier",
+    purpose: "Send a notification read from standard input (used by --notify)",
+    isHidden: true,
+    keepsRights: true,
+    load: async () => (await import("./hidden_commands/notifier.ts")).notifierCommand,
+  },
+  {
+    name: "background",
+    purpose: "Download the results of detached jobs (used by --detach)",
+    isHidden: true,
+    keepsRights: true,
+    load: async () => (await import("./hidden_commands/background.ts")).backgroundCommand,
+  },
+  {
+    name: "job-stages",
+    purpose: "Run the stages of a job in order",
+    isHidden: true,
+    keepsRights: true,
+    load: async () => (await import("./hidden_commands/job_stages.ts")).jobStagesCommand,
+  },
+  {
+    name: "job-tables",
+    purpose: "Write the CSV or analysis files of a job",
+    isHidden: true,
+    load: async () => (await import("./hidden_commands/job_tables.ts")).jobTablesCommand,
+  },
+  {
+    name: "service-host",
+    purpose: "Run a command without a window and log its output (used by Windows services)",
+    isHidden: true,
+    keepsRights: true,
+    load: async () => (await import("./hidden_commands/service_host.ts")).serviceHostCommand,
+  },
 ];
 
 /** The command behind the alias `dashboard`. */
-export const DASHBOARD: CommandEntry = entry(
-  "dashboard",
-  "Open a dashboard of jobs, models and results in your browser",
-  async () => (await import("./top.ts")).dashboardCommand,
-);
+export const DASHBOARD: CommandEntry = {
+  name: "dashboard",
+  purpose: "Open a dashboard of jobs, models and results in your browser",
+  keepsRights: true,
+  load: async () => (await import("./top.ts")).dashboardCommand,
+};
 
 /** Common guesses at command names, and the arguments that each expands to. */
 export const COMMAND_ALIASES: ReadonlyMap<string, readonly string[]> = new Map([
@@ -385,13 +401,6 @@ export function chooseCommand(args: readonly string[]): CommandChoice {
   return unknownWord === undefined ? { rest: args } : { unknownWord, rest: args };
 }
 
-/** The commands of daily work and of a lab's setup, which fit on one screen. */
-const MAIN_COMMANDS: readonly string[] = [
-  ...["demo", "join", "status", "gui", "train", "track", "models", "review", "export"],
-  ...["jobs", "follow", "why", "stop", "cancel", "top"],
-  ...["up", "signal", "create-room", "worker", "extend-room", "cleanup-cognito"],
-];
-
 /** The overview that `sleap-rtc --help` prints. `--all` asks for the complete one. */
 export function overviewLines(isComplete: boolean): string[] {
   const shown = COMMANDS.filter(({ isHidden }) => !isHidden);
@@ -402,7 +411,7 @@ export function overviewLines(isComplete: boolean): string[] {
     "Usage: sleap-rtc COMMAND [OPTION]...",
     "",
     ...Object.entries(GROUPS).flatMap(([heading, entries]) => {
-      const lines = entries.filter(({ name }) => isComplete || MAIN_COMMANDS.includes(name))
+      const lines = entries.filter(({ isMain }) => isComplete || isMain)
         .map(({ name, purpose }) => `  ${name.padEnd(width)}  ${purpose}`);
       return lines.length === 0 ? [] : [`${heading}:`, ...lines, ""];
     }),

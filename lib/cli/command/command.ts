@@ -68,10 +68,15 @@ export interface CommandEntry {
   readonly name: string;
   /** One-line summary for the overview and the command's help. */
   readonly purpose: string;
-  /** Whether the overview omits it. */
-  readonly isHidden: boolean;
-  /** Whether it starts with the permissions to run programs and load native code. */
-  readonly keepsRights: boolean;
+  /** Set for daily work and a lab's setup. The short overview lists these, and must fit a screen. */
+  readonly isMain?: true;
+  /** Set if even the complete overview omits it. */
+  readonly isHidden?: true;
+  /**
+   * Set if it starts with the permissions to run programs and load native code, which it needs to
+   * start trainers, inspect processes, open peer links or call AWS. It may drop them afterwards.
+   */
+  readonly keepsRights?: true;
   load(): Promise<Command>;
 }
 
