@@ -12,7 +12,11 @@ import { ProgressPoll } from "../../remote/monitor/progress_poll.ts";
 export interface RoomOptions extends LinkedOptions {
   /** The folder of the {@linkcode LocalStore}. */
   readonly jobsFolder: string;
-  /** If set, lists hide the details of other people's jobs, even if this computer has the owner key. */
+  /**
+   * Lists jobs as an ordinary member sees them: other people's jobs appear without their details. A
+   * shared dashboard sets this. Otherwise, on a computer that has the owner key, everyone with its
+   * link would see what only the room's owner may.
+   */
   readonly listsAsMember?: boolean;
 }
 

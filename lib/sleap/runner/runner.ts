@@ -101,7 +101,10 @@ export interface RunnerJob {
   deviceIn?(line: string): string | undefined;
   /** Set for a job that only predicts or tracks. */
   keptFrames?(executables: Omit<Executables, "self">): KeptFrames;
-  /** Returns a sentence for the job's start, if a lost worker would make it start over. */
+  /**
+   * Returns a warning if the job cannot save all its progress, so that another worker would have to
+   * repeat that work after this one is lost. It is added to the job's log when a run starts.
+   */
   restartNotice?(executables: Omit<Executables, "self">): string | undefined;
   /** Returns a sentence if a prediction of this length would repeat minutes of work after a move. */
   repetitionNotice?(frames: number): string | undefined;

@@ -1,13 +1,16 @@
-/**
- * Creates NVIDIA's device files after a boot. Some systems leave that to the first program that uses a
- * GPU, which runs a setuid helper (nvidia-modprobe(1)). In a sandbox, that gains no privileges.
- */
+/** Creates NVIDIA's device files, which some systems lack after a boot. */
 
 import { readdir } from "node:fs/promises";
 import { findNvidiaSmi, type InventoryOptions } from "./inventory.ts";
 import { NvidiaSmi } from "./nvidia_smi.ts";
 
-/** Queries the driver once, which creates `/dev/nvidiactl` and `/dev/nvidiaN` if they are missing. */
+/**
+ * Creates `/dev/nvidiactl` and `/dev/nvidiaN` if they are missing, by running `nvidia-smi` once.
+ *
+ * The first program that uses a GPU normally creates them, through the setuid helper
+ * nvidia-modprobe(1). A job cannot, because setuid has no effect in its sandbox, and it would find no
+ * GPU. Call this before the sandbox is opened.
+ */
 export async function makeDeviceFiles(options: InventoryOptions): Promise<void> {
   if (Deno.build.os !== "linux") return;
   if ((await readdir("/dev")).some((name) => /^nvidia\d+$/.test(name))) return;
