@@ -1,6 +1,8 @@
 /** Tests direct paths over real connections: who is admitted, and what gets through. */
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { once } from "node:events";
+import { connect, createServer } from "node:tls";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import type { LinkBackend } from "../../../lib/net/link/lifecycle/link.ts";
 import { PeerLink } from "../../../lib/net/link/peer_link.ts";
@@ -8,6 +10,7 @@ import { systemTimers } from "../../../lib/net/link/system_timers.ts";
 import { outwardAddresses } from "../../../lib/net/link/webrtc/host_address.ts";
 import { dialPort } from "../../../lib/net/paths/direct_dial.ts";
 import { DirectPort } from "../../../lib/net/paths/direct_port.ts";
+import { PORT_NAME } from "../../../lib/os/tls/port_certificate.ts";
 import { makePortCertificate } from "../../../lib/os/tls/self_signing.ts";
 import { routeTo } from "../../../lib/net/paths/stream_link.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
@@ -154,6 +157,32 @@ Deno.test("direct port: connections that finish TLS and then stay silent block n
     for (const { connection } of mute) connection.close();
     await Promise.all(mute.map(({ ended }) => ended));
     await Promise.all([path, ...arrived].map((each) => each?.dispose()));
+  }));
+
+// The port uses Deno's own TLS API, which cannot report the version, so `node:tls` is the other peer.
+Deno.test("direct port: both the port and its caller choose TLS 1.3 over 1.2", () =>
+  withPort(async (port) => {
+    const told = { ...port.invitation(LINK), addresses: HERE };
+    const versions = { minVersion: "TLSv1.2", maxVersion: "TLSv1.3" } as const;
+    const trust = { servername: PORT_NAME, ca: told.certificate };
+    const caller = connect({ host: "127.0.0.1", port: told.port, ...trust, ...versions });
+    await once(caller, "secureConnect");
+    equal(caller.getProtocol(), "TLSv1.3");
+    caller.destroy();
+
+    const { cert, key } = await makePortCertificate(Date.now());
+    await using server = createServer({ cert, key, ...versions });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const address = server.address();
+    ok(typeof address === "object" && address !== null);
+    const accepted = once(server, "secureConnection");
+    const path = await dialPort({ ...told, port: address.port, certificate: cert });
+    ok(path !== undefined);
+    const [connection] = await accepted;
+    const version = connection.getProtocol();
+    connection.destroy();
+    await path.dispose();
+    equal(version, "TLSv1.3");
   }));
 
 Deno.test("direct port: a port with a different certificate is not trusted", () =>
