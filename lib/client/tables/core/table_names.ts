@@ -33,9 +33,13 @@ export function nameRecordings(videos: readonly NamedVideo[]): string[] {
     taken.add(spellingKey(name));
   };
   videos.forEach(({ earlier }, at) => claim(at, earlier));
-  const choices = videos.map((video, at) =>
-    names[at] === undefined ? namesFor(video).filter((name) => name !== video.avoided) : []
-  );
+  const byPath = Map.groupBy(videos, ({ path, label }) => `${path} ${label}`);
+  const choices = videos.map((video, at) => {
+    const own = names[at] === undefined ? namesFor(video) : [];
+    // No longer name tells two recordings of one path apart.
+    const hasTwin = byPath.get(`${video.path} ${video.label}`)?.length !== 1;
+    return own.filter((name) => name !== video.avoided).slice(0, hasTwin ? 1 : undefined);
+  });
   // If two new recordings want one name, neither gets it.
   for (let round = 0; choices.some(({ length }) => round < length); round++) {
     const open = [...choices.keys()].filter((at) => names[at] === undefined);

@@ -10,6 +10,7 @@ const CASES: [string, string[], string[]][] = [
   ["namesakes keep more folders", ["/m1/top/v.mp4", "/m2/top/v.mp4"], ["m1/top/v", "m2/top/v"]],
   ["or their extensions", ["a.mp4", "A.avi"], ["a.mp4", "A.avi"]],
   ["or get numbers", ["a.mp4", "a.mp4"], ["a", "a (2)"]],
+  ["and keep them once the first has a table", ["a.mp4=a", "a.mp4"], ["a", "a (2)"]],
   ["a newcomer takes no name away", ["a.avi", "a.mp4=a", "a.mp4=a (2)"], ["a.avi", "a", "a (2)"]],
   ["an archived video keeps its name", ["/old/videos/d/a.mp4=videos/d/a"], ["videos/d/a"]],
   ["images are named after their folder", ["day1/trial/0001.png"], ["day1/trial"]],
