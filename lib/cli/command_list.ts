@@ -439,6 +439,7 @@ export function overviewLines(isComplete: boolean): string[] {
     "",
     "A symlink to sleap-rtc named sleap-nn or sleap runs their commands on a worker.",
     "",
+    "Run `sleap-rtc help --all COMMAND` to include connection and administration options.",
     footer,
   ];
 }
