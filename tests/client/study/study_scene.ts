@@ -3,7 +3,7 @@
 import { equal } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { hash } from "node:crypto";
-import { existsSync, readFileSync, renameSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { Dataset, File, ready } from "h5wasm/node";
@@ -416,7 +416,8 @@ export class Laptop {
 
 async function describeInput(path: string) {
   const fingerprint = await fingerprintFile(path);
-  return { path, ...await digestFile(path), modified: null, fingerprint };
+  const modified = statSync(path).mtime.toISOString();
+  return { path, ...await digestFile(path), modified, fingerprint };
 }
 
 function exported(poses: Poses, { ending = "csv" }: JobFacts): Record<string, string> {

@@ -10,11 +10,13 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  utimesSync,
 } from "node:fs";
 import { join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { Dataset, File } from "h5wasm/node";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
+import { DAY_MS } from "../../../lib/base/time.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
 import { ledgerSchema } from "../../../lib/client/study/core/ledger.ts";
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
@@ -777,6 +779,22 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await laptop.review(at("day2"), at("day1/predictions"));
     const second = await track("day1/cage1", { output: "second", model: 1 });
     requireTables(await run({ use: [second] }));
+  },
+  async "poses from other software need no confirmation, unless their video is the newer file"(
+    { laptop, at, run, tables },
+  ) {
+    rmSync(at("day1"), { recursive: true });
+    for (const [days, video] of ["a", "b"].entries()) {
+      const path = write(at(`videos/${video}.mp4`), video);
+      const poses = savePoses(at(`poses/${video}.slp`), { video, edits: [], path });
+      const saved = new Date(Date.now() - days * DAY_MS);
+      utimesSync(poses, saved, saved);
+      await laptop.trackPoses(at(`tracked/${video}`), poses, 1);
+    }
+    match((await run()).problems.join(), /^\S*b.predictions.slp has .* names the video \S*b.mp4/);
+    deepEqual(tables(), { "videos/a.csv": "0,1" });
+    requireTables(await run({ use: [at("tracked")] }));
+    deepEqual(tables(), { "videos/a.csv": "0,1", "videos/b.csv": "0,1" });
   },
   async "a file without its origin counts once its video is confirmed"({ at, run, tables }) {
     const save = (path: string) => savePoses(at(FIRST), { video: "day1cage1", edits: [1], path });

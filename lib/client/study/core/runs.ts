@@ -9,12 +9,16 @@
  * Only evidence places a file. One without any keeps no video, so the export asks about it.
  */
 
+import { HOUR_MS } from "../../../base/time.ts";
 import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { isPartialPredictions } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, likeness, recordingName } from "./file_names.ts";
 import { inputOf, isTrackerOnly, scopeOf, type StudyJob, videoOf } from "./job_record.ts";
 import type { KnownRun, Ledger, RunScope, TrackedVideo } from "./ledger.ts";
 import type { PoseFile, RecordedCopy, RecordedResult, Scan } from "./scan.ts";
+
+/** Copying a study may leave a video this much newer than its poses. Higher: fewer questions. */
+const COPYING_MS = HOUR_MS;
 
 /** What one run has made of its input, and all that was made of that. */
 export interface Run {
@@ -31,7 +35,7 @@ export interface Run {
   origin: string | undefined;
   sample: readonly number[];
   scope: RunScope;
-  /** Absent unless a model has read it, its poses are those of such a run, or the user has confirmed it. */
+  /** Absent unless a model has read it, its poses are those of such a run, or the user has named it. */
   video: TrackedVideo | undefined;
 }
 
@@ -97,6 +101,7 @@ export function placeFiles(scan: Scan, ledger: Ledger): Run[] {
   addUnattributedCopies(all, scan);
   for (const run of all) run.scope = scopeByFiles(run);
   inheritVideos(all, scan);
+  if (addGivenVideos(all, scan)) inheritVideos(all, scan);
   return all;
 }
 
@@ -272,4 +277,22 @@ function inheritVideos(runs: readonly Run[], scan: Scan): void {
       open.delete(run);
     }
   }
+}
+
+/**
+ * A study may consist of poses from other software, which the user has given tracks. Each is then of the
+ * video that its job has found, unless something suggests that this has taken the name of another:
+ * a model's results in the study, the origin of a run that has left it, or a video that is the newer file.
+ */
+function addGivenVideos(runs: readonly Run[], { results, files }: Scan): boolean {
+  if (results.some(({ job }) => job !== undefined && !isTrackerOnly(job))) return false;
+  const foreign = new Set(files.filter(({ origin }) => !origin).map(({ sha256 }) => sha256));
+  const open = runs.filter(({ scope, video }) => scope === "video" && video === undefined);
+  for (const run of open) {
+    const [input, video] = [inputOf(run.job), videoOf(run.job)];
+    if (!video || !foreign.has(input?.sha256 ?? "")) continue;
+    const laterMs = Date.parse(video.modified ?? "") - Date.parse(input?.modified ?? "");
+    if (laterMs <= COPYING_MS) run.video = { path: video.path, fingerprint: video.fingerprint };
+  }
+  return open.some(({ video }) => video !== undefined);
 }
