@@ -28,7 +28,13 @@ const MOVES_MAX = 64;
 const PROBES_MAX = 4;
 
 const movesSchema = z.array(
-  z.object({ from: z.string(), to: z.string(), found_at_ms: z.number() }),
+  z.object({
+    from: z.string(),
+    to: z.string(),
+    found_at_ms: z.number(),
+    /** Identifies the job whose results have shown it. */
+    submitted_at_ms: z.number().optional(),
+  }),
 );
 type Move = z.infer<typeof movesSchema>[number];
 
@@ -64,20 +70,25 @@ export class MovedFolders {
   ): Promise<Relocation | undefined> {
     const moves = this.#read().filter(isValid);
     const gone = [...Map.groupBy(results, ({ predictions }) => dirname(predictions))]
-      .filter(([folder]) => isGone(folder, relocationOf(moves, submittedAtMs)));
+      .filter(([folder]) => !mayExistSync(folder));
     const seen = gone.length > 0 ? this.#seen.read(job) : {};
     let probes = 0;
     for (const [folder, own] of gone) {
       for (const { task, predictions } of own) {
-        // One move may explain several folders.
-        if (!isGone(folder, relocationOf(moves, submittedAtMs))) break;
         const sighted = seen[task]?.predictions;
+        const known = relocationOf(moves, submittedAtMs)?.(folder) ?? folder;
+        // One move may explain several folders, but two jobs may also have used one folder in turn.
+        const isExplained = mayExistSync(known) &&
+          (!sighted || dirname(sighted) === known || !await firstResultOf(job, [sighted]));
+        if (isExplained) break;
         const near = probes++ < PROBES_MAX ? belowStartFolder(predictions) : [];
         const found = await firstResultOf(job, [...sighted ? [sighted] : [], ...near]);
         if (found === undefined) continue;
         const found_at_ms = Math.max(systemClock.wallMs(), submittedAtMs);
-        moves.unshift({ ...moveBetween(folder, dirname(found)), found_at_ms });
+        const move = moveBetween(folder, dirname(found));
+        moves.unshift({ ...move, found_at_ms, submitted_at_ms: submittedAtMs });
         await this.#save(moves.slice(0, MOVES_MAX));
+        break;
       }
     }
     return relocationOf(moves, submittedAtMs);
@@ -100,18 +111,18 @@ export class MovedFolders {
   }
 }
 
-function isGone(folder: string, relocate: Relocation | undefined): boolean {
-  return !mayExistSync(relocate?.(folder) ?? folder);
-}
-
 /** A move that was undone no longer applies. */
 function isValid({ from, to }: Move): boolean {
   return !isVisibleSync(from) && mayExistSync(to);
 }
 
-/** The newest move comes first. A later job may have been given the old folder's name on purpose. */
+/**
+ * A job's own moves come first, and then the newest. A later job may have been given the old folder's
+ * name on purpose.
+ */
 function relocationOf(moves: readonly Move[], submittedAtMs: number): Relocation | undefined {
-  const valid = moves.filter(({ found_at_ms }) => submittedAtMs <= found_at_ms);
+  const own = moves.filter(({ submitted_at_ms }) => submitted_at_ms === submittedAtMs);
+  const valid = [...own, ...moves.filter(({ found_at_ms }) => submittedAtMs <= found_at_ms)];
   if (valid.length === 0) return undefined;
   return (path) => {
     const move = valid.find(({ from }) => path.startsWith(from) && isWithin(from, path));

@@ -121,3 +121,13 @@ test("a folder that had corrections is not created again", async (laptop, job) =
   await rejects(check(laptop, job), { kind: "no_place", message: /had corrections/ });
   equal(existsSync(at("study")), false);
 });
+
+test("two jobs that have used one folder each find their own", async (laptop, first) => {
+  renameSync(at("study/tracked"), at("study/first"));
+  const second = await submit(laptop, "day1/a", true, 2);
+  renameSync(at("study"), at("moved"));
+  await laptop.tables(at("moved"));
+  for (const job of [first, second, first]) {
+    equal(await stemOf(laptop, job), at(`moved/${job === first ? "first" : "tracked"}/day1/a`));
+  }
+});
