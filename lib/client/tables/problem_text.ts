@@ -230,7 +230,7 @@ function problemText(problem: TableProblem, { scan }: Study, edited: string): st
       } refers to its video by a name that another video has now. ` +
         `Open it in SLEAP, choose File > Replace Videos, and select ${shownPath(problem.video)}.`;
     case "name_taken":
-      return `Its table will be called ${problem.name}, once the problem of that recording is settled.`;
+      return "An earlier recording still has that name. Settle its problem first.";
     case "edited":
       return edited;
     case "export_failed":

@@ -108,6 +108,7 @@ export function savePoses(path: string, poses: Poses): string {
   );
   table("instances", (at) => ({
     instance_id: at,
+    frame_id: at,
     skeleton: 0,
     score: 1,
     tracking_score: 1,

@@ -706,6 +706,45 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     requireTables(await run());
     equal(tables()["day1/cage1.csv"], "0,1");
   },
+  async "an export that is interrupted at any step is completed by the next"(
+    { at, run, tables },
+  ) {
+    await run({ combined: true });
+    const { rename } = Deno;
+    for (let step = 1, left = -1; left < 0; step++) {
+      exchange(at("day1/cage1.mp4"), at("day1/cage2.mp4"));
+      const { edits } = posesIn(edit(at(FIRST), [step]));
+      left = step - 1;
+      Deno.rename = (from, to) =>
+        String(to).startsWith(at(".")) && left-- <= 0
+          ? Promise.reject(new Error("power cut"))
+          : rename(from, to);
+      await run().catch((error) => match(error.message, /power cut/))
+        .finally(() => Deno.rename = rename);
+      ok(step > 1 || left < 0);
+      requireTables(await run());
+      const corrected = `day1/cage${1 + step % 2}.csv`;
+      deepEqual(tables(), { ...PLAIN, [corrected]: `0,${edits}` });
+    }
+    ok(!existsSync(at("tables-old")));
+  },
+  async "the index names a body part that was never found"({ at, run, index }) {
+    const file = new File(savePoses(at(FIRST), { ...posesIn(at(FIRST)), hasTail: true }), "a");
+    const points = file.get("pred_points/x");
+    ok(points instanceof Dataset);
+    points.write_slice([[0, 96]], Float64Array.from({ length: 96 }, (_, at) => at % 2 ? NaN : at));
+    file.close();
+    await run();
+    deepEqual(index().map(({ warnings }) => warnings), ["Body parts never found: tail.", ""]);
+  },
+  async "two trackers of the same foreign poses compete before their video is confirmed"(
+    { laptop, at },
+  ) {
+    const poses = savePoses(at("poses/a.slp"), { video: "a", edits: [], origin: "elsewhere" });
+    const first = await laptop.trackPoses(at("first/a"), poses, 1);
+    const second = edit(await laptop.trackPoses(at("second/a"), poses, 2), [3]);
+    deepEqual((await laptop.state(first)).versions, [first, second]);
+  },
   async "a file of an unknown tracking is no correction of the one that it replaces"(
     { at, run, tables },
   ) {

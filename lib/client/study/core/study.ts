@@ -2,7 +2,7 @@
 
 import { provenancePathOf } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, recordingName } from "./file_names.ts";
-import { videoOf } from "./job_record.ts";
+import { inputOf, videoOf } from "./job_record.ts";
 import type { Ledger, TrackedVideo } from "./ledger.ts";
 import { groupRuns, type PlacedVideo, type RunGroup, videoFinder } from "./recordings.ts";
 import { placeFiles, recordedPaths, type Run } from "./runs.ts";
@@ -53,6 +53,7 @@ export function decideStudy(scan: Scan, ledger: Ledger): Study {
   };
   const find = videoFinder(scan);
   const hasVideos = runs.some(({ scope, video }) => scope === "video" && video?.fingerprint);
+  const byInput = Map.groupBy(runs, (run) => inputOf(run.job)?.sha256 ?? run);
   const videos = new Map<Run, TrackedVideo>();
   const outliers: Outlier[] = [];
   for (const run of runs) {
@@ -64,8 +65,10 @@ export function decideStudy(scan: Scan, ledger: Ledger): Study {
     const reason = isOfOtherStudy(run, scan) ? "other_study" : run.scope;
     if (reason === "video" && video !== undefined) videos.set(run, video);
     else if (run.files.length > 0) {
+      // Two trackers of one file compete, although nothing shows which video that is of.
+      const rivals = reason === "video" ? byInput.get(inputOf(run.job)?.sha256 ?? run) : undefined;
       outliers.push({
-        ...judged({ video: named, runs: [run], sharesVideo: false, last: undefined }),
+        ...judged({ video: named, runs: rivals ?? [run], sharesVideo: false, last: undefined }),
         run,
         reason: reason === "video" ? "unlinked" : reason,
         mayConfirm: reason === "video" && (isAlone || named.fingerprint !== undefined),

@@ -1,7 +1,13 @@
 /** Finds what stops an export, although it is the problem of no single recording. */
 
 import { inputOf } from "../../study/core/job_record.ts";
-import { isInside, type Missing, type Unreadable } from "../../study/core/scan.ts";
+import {
+  isInside,
+  type Missing,
+  type RecordedCopy,
+  type Scan,
+  type Unreadable,
+} from "../../study/core/scan.ts";
 import { isDropped, type Outlier, type Study } from "../../study/core/study.ts";
 import type { Version } from "../../study/core/verdict.ts";
 import type { Row } from "./table_rows.ts";
@@ -40,13 +46,21 @@ export function straysOf({ scan, recordings, outliers }: Study): Stray[] {
     if (reason === "unlinked") return !inputs.has(sha256);
     // The results of a stopped job get no table, but somebody may have proofread them.
     if (reason === "partial") return isCorrected || !run.jobId && run.results.length === 0;
+    // The other study reads only the folders of copies that its own records name.
     return reason === "other_study" &&
-      !run.copies.some((one) => dirname(one.path) === dirname(path));
+      !run.copies.some((one) => dirname(one.path) === dirname(path) && isLinked(one, scan));
   };
   return outliers.flatMap((outlier) =>
-    outlier.files.filter((file) => isInside(scan, file.path) && isStray(file, outlier))
+    outlier.files.filter(({ run, path }) => run === outlier.run && isInside(scan, path))
+      .filter((file) => isStray(file, outlier))
       .map((file) => ({ file, outlier }))
   ).sort((one, other) => one.file.path < other.file.path ? -1 : 1);
+}
+
+function isLinked({ folder, record }: RecordedCopy, { paths, folderRecords }: Scan): boolean {
+  const source = paths.dirname(record.source);
+  const links = folderRecords.get(source)?.copy_folders ?? [];
+  return links.some((link) => paths.resolve(source, link) === folder);
 }
 
 /** Includes those that the user has dropped. */

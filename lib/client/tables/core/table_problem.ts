@@ -18,7 +18,7 @@ export type TableProblem =
   /** Its video was renamed, and a worker would read the one that now has the old name. */
   | { readonly type: "video_renamed"; readonly video: string; readonly file: string }
   /** Another recording has to keep the name that this one should get. */
-  | { readonly type: "name_taken"; readonly name: string }
+  | { readonly type: "name_taken" }
   /** A file of the user's is in the way. */
   | { readonly type: "edited"; readonly path: string }
   | { readonly type: "export_failed"; readonly reason: string }

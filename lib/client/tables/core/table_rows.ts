@@ -206,7 +206,7 @@ export function withHeldNames<One extends Row>(
     const { name, last, problem } = row;
     if (!held.has(row)) return { ...row, isHeld: false };
     if (!displaced.has(row)) return { ...row, name: last?.name ?? name, isHeld: true };
-    const waiting = problem ?? { type: "name_taken", name };
+    const waiting = problem ?? { type: "name_taken" };
     return { ...row, name: last?.name ?? `${name} (new)`, problem: waiting, isHeld: true };
   });
 }
