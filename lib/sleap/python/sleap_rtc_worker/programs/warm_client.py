@@ -42,7 +42,7 @@ class JsonDefaults:
     """The settings that `json.loads` gives its scanner."""
 
     strict = True
-    object_hook = object_pairs_hook = None
+    object_hook = object_pairs_hook = array_hook = None
     parse_int, parse_float, parse_constant = int, float, float
 
 
