@@ -169,19 +169,15 @@ export class StudyWorld {
         (poses) => ({ ...poses, model: Math.floor(poses.model ?? 0) + SMOOTHING }),
       ),
     copy: (from, to) => this.#copy(from, to),
-    move: (from, to) => {
-      this.#copy(from, to);
-      rmSync(this.at(from), { recursive: true });
-    },
+    move: (from, to) => this.#move(from, to),
     /** Like `mv a.predictions.* FOLDER`, it takes the records beside a file along. */
     gather: (file, folder) => {
-      const from = dirname(this.at(file));
-      const to = this.at(folder);
-      for (
-        const name of readdirSync(from).filter((one) => one.startsWith(`${parse(file).name}.`))
-      ) {
-        Deno.mkdirSync(to, { recursive: true });
-        renameSync(join(from, name), join(to, name));
+      const from = dirname(file);
+      if (this.at(from) === this.at(folder)) return;
+      for (const name of readdirSync(this.at(from))) {
+        if (name.startsWith(`${parse(file).name}.`)) {
+          this.#move(join(from, name), join(folder, name));
+        }
       }
     },
     /** It leaves an empty folder, as on Linux. */
@@ -219,6 +215,12 @@ export class StudyWorld {
 
   #save(file: string, target: string, change: (poses: Poses) => Poses): void {
     savePoses(this.at(target), change(posesIn(this.at(file))));
+  }
+
+  /** The external disk may be another device. */
+  #move(from: string, to: string): void {
+    this.#copy(from, to);
+    rmSync(this.at(from), { recursive: true });
   }
 
   #copy(from: string, to: string): void {
