@@ -64,7 +64,7 @@ export class TableDrafts {
   ): Promise<number> {
     const { borrowResultReader } = await import("../../sleap/labels/result_reader.ts");
     const first = await disk.labels();
-    // Its thread starts only if a recording needs both formats.
+    // Its thread starts only if a recording needs both formats, and then writes the quicker one.
     await using second = borrowResultReader("second format");
     const { show } = this.#context;
     const endMs = performance.now() + WRITING_MS;
@@ -76,8 +76,8 @@ export class TableDrafts {
       const all = { phase: "exporting", done, total: done + left, unit: "videos" } as const;
       if (all.total > 1) show(ALL_TABLES, this.#meter.take(all, systemClock.now()));
       const outcomes = await Promise.allSettled(
-        row.toWrite.map((format, at) =>
-          this.#writeOne(row, format, { home, labels: at === 0 ? first : second.labels })
+        row.toWrite.map((format, at, { length }) =>
+          this.#writeOne(row, format, { home, labels: at === length - 1 ? first : second.labels })
         ),
       );
       // A proofreader may have saved meanwhile, and the table could then have the poses of either version.
