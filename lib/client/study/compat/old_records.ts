@@ -76,9 +76,30 @@ function addEntry(ledger: Ledger, name: string, old: z.infer<typeof oldEntrySche
   ledger.recordings[name] = { ...rest, ...digests, source, run, corrected };
 }
 
+/** Up to version 0.6.0, an entry does not name its job. The file behind its table shows that. */
+function withJobs(old: Ledger, scan: Scan): Ledger {
+  const ledger = structuredClone(old);
+  const runs = placeFiles(scan, emptyLedger()).filter(({ jobId }) => jobId !== undefined);
+  for (const entry of Object.values(ledger.recordings)) {
+    const known = ledger.runs[entry.run];
+    if (known === undefined || known.job !== undefined) continue;
+    const source = scan.paths.resolve(scan.home, entry.source);
+    const run = runs.find(({ video, files }) =>
+      video?.fingerprint === entry.fingerprint &&
+      files.some(({ path, sha256 }) => path === source || sha256 === entry.sha256)
+    );
+    if (run === undefined) continue;
+    delete ledger.runs[entry.run];
+    ledger.runs[run.key] = { ...known, job: run.jobId };
+    entry.run = run.key;
+  }
+  return ledger;
+}
+
 /** Adds the user's answers, which lay beside the files that they concern. */
-export function withOldChoices(ledger: Ledger, scan: Scan): Ledger {
+export function withOldChoices(old: Ledger, scan: Scan): Ledger {
   const { paths, home, folderRecords } = scan;
+  const ledger = withJobs(old, scan);
   const runs = placeFiles(scan, ledger);
   const aside = runs.flatMap((run) =>
     run.files.flatMap((file) => {
