@@ -31,7 +31,7 @@ const runSchema = z.object({
 /** What a study has learnt about one run of a model or a tracker. */
 export type KnownRun = z.infer<typeof runSchema>;
 
-export const tableSchema = z.object({
+const tableSchema = z.object({
   /** Null if the recording has nothing to write in this format. */
   sha256: z.string().nullable(),
   /** The digests of the file that it was made from, and of that file's poses. */

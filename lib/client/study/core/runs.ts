@@ -121,25 +121,16 @@ function recordedRuns(scan: Scan, ledger: Ledger): Map<string, Run> {
     const video = isTrackerOnly(job) ? undefined : videoOf(job);
     if (video) run.video = { path: video.path, fingerprint: video.fingerprint };
   }
+  const files = new Map(scan.files.map((file) => [file.path, file]));
   for (const copy of scan.copies) {
     const { run: id, video: fingerprint } = copy.record;
     if (id === undefined) continue;
     const run = ofJob(id);
     addCopy(run, copy);
-    const [path = copy.record.source] = fileAt(scan).get(copy.path)?.videos ?? [];
+    const [path = copy.record.source] = files.get(copy.path)?.videos ?? [];
     if (run.job === undefined && fingerprint !== undefined) run.video ??= { path, fingerprint };
   }
   return runs;
-}
-
-const FILES_BY_PATH = new WeakMap<Scan, Map<string, PoseFile>>();
-
-/** Returns the files of a scan by their paths. */
-export function fileAt(scan: Scan): ReadonlyMap<string, PoseFile> {
-  return FILES_BY_PATH.getOrInsertComputed(
-    scan,
-    ({ files }) => new Map(files.map((file) => [file.path, file])),
-  );
 }
 
 function addCopy(run: Run, copy: RecordedCopy): void {

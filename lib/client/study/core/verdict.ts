@@ -138,7 +138,7 @@ export function withoutSuperseded(versions: readonly Version[]): readonly Versio
   return left;
 }
 
-export function wasReplaced({ results }: Run): boolean {
+function wasReplaced({ results }: Run): boolean {
   return results.some(({ state }) => state === "replaced") &&
     !results.some(({ state }) => state === "current");
 }
