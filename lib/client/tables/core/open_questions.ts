@@ -50,8 +50,11 @@ export function straysOf({ scan, recordings, outliers }: Study): Stray[] {
     return reason === "other_study" &&
       !run.copies.some((one) => dirname(one.path) === dirname(path) && isLinked(one, scan));
   };
+  // The copies of a review may lie anywhere.
+  const isOwn = (file: Version) =>
+    [file, ...file.run.results].some(({ path }) => isInside(scan, path));
   return outliers.flatMap((outlier) =>
-    outlier.files.filter(({ run, path }) => run === outlier.run && isInside(scan, path))
+    outlier.files.filter((file) => file.run === outlier.run && isOwn(file))
       .filter((file) => isStray(file, outlier))
       .map((file) => ({ file, outlier }))
   ).sort((one, other) => one.file.path < other.file.path ? -1 : 1);
