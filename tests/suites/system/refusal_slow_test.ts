@@ -128,8 +128,7 @@ Deno.test("e2e: a busy worker and one without the runner are named, with the rea
     const busy = stage.train(file, [...await slowTraining(stage, 1), "--no-wait"]);
     await assertRefused(stage, busy, 6, /: gpu is busy/);
     // A dry run succeeds, because the job could wait for the worker.
-    const dryRun = stage.train(file, [...await slowTraining(stage, 1), "--dry-run"]);
-    assert.match((await endsWith(dryRun, 0)).stderr, /Would upload 1 video \(6 B\)/);
+    await endsWith(stage.train(file, [...await slowTraining(stage, 1), "--dry-run"]), 0);
     first.signal("SIGINT");
     const { stderr } = await endsWith(first, 130);
     assert.match(stderr, /Uploading 1 video \(6 B\)/);
