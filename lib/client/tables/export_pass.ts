@@ -93,10 +93,8 @@ export class ExportPasses implements AsyncDisposable {
     // This lets the jobs follow a study that has moved, before they are read.
     await store.predictions.seen.add(sightingsOf(found.recordings));
     const warn = (warning: string) => void this.warnings.add(warning);
-    const untracked = findUntrackedVideos(
-      found,
-      await readSubmittedVideos(found, { store, disk, warn }),
-    );
+    const submitted = await readSubmittedVideos(found, { store, disk, warn });
+    const untracked = findUntrackedVideos(found, submitted);
     if (saved.state === "absent" && !hasResults(found, untracked)) throw noRecordings(found);
     const study = await this.#withOptions(found, untracked, disk);
     const files = new StudyFiles(home, saved.state === "present" ? saved.value : undefined, disk);
@@ -104,7 +102,8 @@ export class ExportPasses implements AsyncDisposable {
     // The ledger has the answers now, and their names may pass to other recordings.
     this.#options = { ...this.#options, use: [], drop: [] };
 
-    const { rows, dropped } = listRows(study, untracked);
+    // An answer may have shown that a video was tracked after all.
+    const { rows, dropped } = listRows(study, findUntrackedVideos(study, submitted));
     const stock = await readStock(rows, { disk, study, sent: this.sent });
     const planWithDrafts = () => {
       this.#drafts.addTo(stock, study);
