@@ -83,10 +83,10 @@ export async function readPoseFiles(
       found.labels.set(path, videos);
       continue;
     }
-    const [poses, bytes] = [disk.signature(path), disk.sha256(path)];
-    await Promise.all([poses, bytes]);
-    const signature = await read(path, poses);
-    const sha256 = signature && await read(path, bytes);
+    // Each has a thread of its own, and the disk remembers both.
+    await Promise.all([disk.signature(path), disk.sha256(path)]);
+    const signature = await read(path, disk.signature(path));
+    const sha256 = signature && await read(path, disk.sha256(path));
     if (signature?.isSelection) found.labels.set(path, videos);
     if (!signature || !sha256 || signature.isSelection) continue;
     const isProven = index.proven.has(outline.origin ?? "");

@@ -249,6 +249,16 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await track("day1/cage1", { output: "second" });
     deepEqual([(await run()).problems, tables()], [[], { ...PLAIN, "day1/cage1.csv": "0,1" }]);
   },
+  async "predictions that were chosen again compete with a later tracking"(
+    { at, run, track },
+  ) {
+    const corrected = edit(at(FIRST), [1], at("corrected/a.slp"));
+    await run({ use: [corrected] });
+    rmSync(corrected);
+    requireTables(await run({ use: [at(FIRST)] }));
+    await track("day1/cage1", { output: "second", model: 1 });
+    equal((await run()).recordings[0]?.problem, "conflict");
+  },
   async "one choice settles a second round of proofreading"({ laptop, at, run, tables }) {
     for (const [edits, round] of ["round1", "round2"].entries()) {
       await laptop.review(at("day1"), at(round));

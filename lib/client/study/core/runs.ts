@@ -9,16 +9,12 @@
  * Only evidence places a file. One without any keeps no video, so the export asks about it.
  */
 
-import { HOUR_MS } from "../../../base/time.ts";
 import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { isPartialPredictions } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, likeness, recordingName } from "./file_names.ts";
 import { inputOf, isTrackerOnly, scopeOf, type StudyJob, videoOf } from "./job_record.ts";
 import type { KnownRun, Ledger, RunScope, TrackedVideo } from "./ledger.ts";
 import type { PoseFile, RecordedCopy, RecordedResult, Scan } from "./scan.ts";
-
-/** Copying a study may leave a video this much newer than its poses. Higher: fewer questions. */
-const COPYING_MS = HOUR_MS;
 
 /** What one run has made of its input, and all that was made of that. */
 export interface Run {
@@ -280,10 +276,10 @@ function addGivenVideos(runs: readonly Run[], { results, files }: Scan): boolean
   const foreign = new Set(files.filter(({ origin }) => !origin).map(({ sha256 }) => sha256));
   const open = runs.filter(({ scope, video }) => scope === "video" && video === undefined);
   for (const run of open) {
-    const [input, video] = [inputOf(run.job), videoOf(run.job)];
-    if (!video || !foreign.has(input?.sha256 ?? "")) continue;
-    const laterMs = Date.parse(video.modified ?? "") - Date.parse(input?.modified ?? "");
-    if (laterMs <= COPYING_MS) run.video = { path: video.path, fingerprint: video.fingerprint };
+    const video = videoOf(run.job);
+    const isForeign = foreign.has(inputOf(run.job)?.sha256 ?? "");
+    if (!video || !isForeign || !run.results.some((one) => one.hasOlderVideo)) continue;
+    run.video = { path: video.path, fingerprint: video.fingerprint };
   }
   return open.some(({ video }) => video !== undefined);
 }

@@ -43,6 +43,8 @@ export interface RecordedResult {
   readonly job: StudyJob | undefined;
   readonly sha256: string | undefined;
   readonly origin: string | undefined;
+  /** Whether the job's video was there before its input was last saved. */
+  readonly hasOlderVideo?: boolean;
   /** `earlier` if a later job has taken its name, and `replaced` after `track --replace`. */
   readonly state: "current" | "earlier" | "replaced";
 }

@@ -128,7 +128,11 @@ function meantIn(named: readonly Version[], { files, verdict }: Recording): Vers
 function setAside(ledger: Ledger, losers: readonly Version[], winners: readonly Version[] = []) {
   const keysOf = (files: readonly Version[]) =>
     new Set(files.flatMap((file) => asideKeys(file.run, file)));
-  ledger.aside = [...new Set(ledger.aside).union(keysOf(losers)).difference(keysOf(winners))];
+  // Only the bytes of unchanged predictions may have been read, but an earlier choice names their poses.
+  const equals = winners.filter(({ run, sha256 }) => run.untouched.has(sha256))
+    .flatMap((file) => [...file.run.untouched].map((poses) => ({ ...file, poses })));
+  const aside = new Set(ledger.aside).union(keysOf(losers));
+  ledger.aside = [...aside.difference(keysOf([...winners, ...equals]))];
 }
 
 function giveUpSource(ledger: Ledger, { last }: Recording): void {
