@@ -184,6 +184,7 @@ class StudyRecords {
       await this.#readFolder(link.path);
     }
     const ids = new Set(this.folderRecords.values().map(({ id }) => id));
+    const reached = new Set(links.map(({ path }) => this.folderRecords.get(path)?.id));
     const missing = new Map<string, found.Missing>();
     for (const { folder, path, id } of links.filter(({ folder }) => this.folders.has(folder))) {
       const at = this.unreadable.findIndex((fault) =>
@@ -193,7 +194,8 @@ class StudyRecords {
       // Without an ID, a folder in the study may just have been renamed.
       const isFound = id === undefined
         ? isWithin(this.#home, path) || this.copies.some((copy) => copy.folder === path)
-        : ids.has(id);
+        // A copy in the study cannot stand in for a folder on a disk that may only be unplugged.
+        : (isWithin(this.#home, path) ? ids : reached).has(id);
       if (fault) this.unreadable[at] = { ...fault, affects: [...fault.affects ?? [], folder] };
       else if (!isFound) missing.set(path, { path, id: id ?? "" });
     }

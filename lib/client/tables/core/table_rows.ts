@@ -94,9 +94,12 @@ function usualName({ naming }: UnnamedRow): string {
 /** A dropped recording is part of the study again once it gets a file, or is submitted anew. */
 function isGivenUp({ dropped_videos }: Ledger): (row: UnnamedRow) => boolean {
   const byContent = new Map(Object.values(dropped_videos).map((one) => [one.fingerprint, one]));
+  const jobs = new Set(Object.values(dropped_videos).map(({ job }) => job));
   return (row) => {
     const { video: { fingerprint }, recording, last, problem } = row;
     if (problem === undefined || last !== undefined) return false;
+    // Without its video, a stopped task is known by its ID, because its name may have been numbered.
+    if (problem.type === "stopped" && !fingerprint && jobs.has(problem.job)) return true;
     const dropped = (fingerprint && byContent.get(fingerprint)) || dropped_videos[usualName(row)];
     const isSame = dropped !== undefined && (dropped.fingerprint ?? fingerprint) === fingerprint;
     if (problem.type === "lost") {
