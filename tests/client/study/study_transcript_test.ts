@@ -51,6 +51,8 @@ const NAMES = [
   "edited_partial",
   "dropped_tracks",
   "stray_of_replaced_video",
+  "copied_review",
+  "tracked_partial",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */
