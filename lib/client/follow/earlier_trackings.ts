@@ -6,7 +6,7 @@ import { isWithin } from "../../os/platform/paths.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { predictionsOf } from "../study/core/runs.ts";
-import type { Recording } from "../study/core/study.ts";
+import type { StudyRecording } from "../study/core/study.ts";
 import { StudyDisk } from "../study/study_disk.ts";
 import { markedHome, maySearch, wholeTree } from "../study/study_folders.ts";
 import { guessHome } from "../study/study_home.ts";
@@ -68,7 +68,7 @@ export async function isUntouched(predictions: string, known: KnownPredictions):
     .some((one) => one.predictions === predictions && one.type === "untouched");
 }
 
-function trackingsOf({ runs, files, verdict }: Recording): EarlierTracking[] {
+function trackingsOf({ runs, files, verdict }: StudyRecording): EarlierTracking[] {
   const isInDoubt = verdict.type === "unreadable" || verdict.type === "lost" && verdict.isCorrected;
   return runs.flatMap((own): EarlierTracking[] => {
     const predictions = predictionsOf(own);

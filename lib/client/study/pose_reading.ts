@@ -11,7 +11,7 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import type { PoseOutline } from "../../sleap/labels/core/pose_outline.ts";
 import { isPoseFile, recordingName } from "./core/file_names.ts";
 import { inputOf, type StudyJob, videoOf } from "./core/job_record.ts";
-import type { Ledger } from "./core/ledger.ts";
+import type { StudyLedger } from "./core/ledger.ts";
 import type { PoseFile, Scan, Unreadable } from "./core/scan.ts";
 import { faultOf, ifPresent, type StudyDisk } from "./study_disk.ts";
 import { locate } from "./video_search.ts";
@@ -26,7 +26,7 @@ export interface ReadingOptions {
   readonly assumed?: Set<string> | undefined;
 }
 
-type Records = Pick<Scan, "home" | "paths" | "results" | "copies" | "seen"> & { ledger: Ledger };
+type Records = Pick<Scan, "home" | "paths" | "results" | "copies" | "seen"> & { ledger: StudyLedger };
 
 /** The pose files of a study. */
 export interface PoseFiles {

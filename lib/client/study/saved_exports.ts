@@ -22,7 +22,7 @@ import {
   type RecordingView,
 } from "./core/recording_state.ts";
 import { recordedPaths } from "./core/runs.ts";
-import type { Study } from "./core/study.ts";
+import type { DecidedStudy } from "./core/study.ts";
 import { ifPresent, type StudyDisk } from "./study_disk.ts";
 
 /** Reads which exports of one file earlier jobs have saved, without looking at the rest of its study. */
@@ -195,7 +195,7 @@ export async function tableState(
 export async function judgeTables(
   disk: StudyDisk,
   view: RecordingView,
-  { ledger, scan: { home } }: Pick<Study, "ledger" | "scan">,
+  { ledger, scan: { home } }: Pick<DecidedStudy, "ledger" | "scan">,
   name: string | undefined,
 ): Promise<VideoExport[]> {
   const judged: VideoExport[] = [];

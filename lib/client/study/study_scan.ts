@@ -18,16 +18,16 @@ import {
 } from "./compat/old_records.ts";
 import { FOLDER_RECORD, isPoseFile, recordingName } from "./core/file_names.ts";
 import { taskOf, videoOf } from "./core/job_record.ts";
-import { emptyLedger, type Ledger, ledgerSchema } from "./core/ledger.ts";
+import { emptyLedger, type StudyLedger, ledgerSchema } from "./core/ledger.ts";
 import type * as found from "./core/scan.ts";
-import { decideStudy, type Study } from "./core/study.ts";
+import { decideStudy, type DecidedStudy } from "./core/study.ts";
 import type { FolderRecord } from "./core/study_records.ts";
 import { copiesListedIn, replacedIn, resultsIn } from "./folder_records.ts";
 import { LOCAL_PATHS } from "./local_paths.ts";
 import { type ReadingOptions, readPoseFiles } from "./pose_reading.ts";
 import { DAMAGED, faultOf, ifPresent, type StudyDisk } from "./study_disk.ts";
 import type { FolderTree } from "./study_folders.ts";
-import { findVideos, locate, type WantedVideo } from "./video_search.ts";
+import { findStudyVideos, locate, type WantedVideo } from "./video_search.ts";
 
 const savedLedgerSchema = z.union([
   ledgerSchema.transform((ledger) => ({ ledger, isConverted: false })),
@@ -35,7 +35,7 @@ const savedLedgerSchema = z.union([
 ]);
 export type SavedLedger = z.infer<typeof savedLedgerSchema>;
 
-export function readLedger(disk: StudyDisk, home: string): Promise<ReadResult<SavedLedger>> {
+export function readStudyLedger(disk: StudyDisk, home: string): Promise<ReadResult<SavedLedger>> {
   return disk.record(join(home, TABLES_RECORD), savedLedgerSchema);
 }
 
@@ -49,8 +49,8 @@ export async function readStudy(
   disk: StudyDisk,
   { home, tree }: { readonly home: string; readonly tree: FolderTree },
   options: ScanOptions,
-): Promise<Study & { readonly saved: ReadResult<SavedLedger> }> {
-  const saved = await readLedger(disk, home);
+): Promise<DecidedStudy & { readonly saved: ReadResult<SavedLedger> }> {
+  const saved = await readStudyLedger(disk, home);
   const ledger = saved.state === "present" ? saved.value.ledger : emptyLedger();
   const records = new StudyRecords(disk, home, tree);
   if (saved.state === "unknown") {
@@ -63,7 +63,7 @@ export async function readStudy(
   const poses = await readPoseFiles(disk, records.poseFiles, { ...common, ledger }, options);
   for (const path of poses.labels.keys()) leftOut.set(path, "labels");
   const wanted = wantedVideos({ home, results, copies, ledger }, options);
-  const videos = await findVideos(disk, tree, wanted);
+  const videos = await findStudyVideos(disk, tree, wanted);
   for (const { linkedVideo: path } of poses.files) {
     if (path !== undefined) videos.set(path, await ifPresent(disk.fingerprint(path)));
   }
@@ -113,7 +113,7 @@ class StudyRecords {
     this.leftOut = new Map(tree.leftOut);
   }
 
-  async read({ recordings }: Ledger, copyFolders: readonly string[]): Promise<void> {
+  async read({ recordings }: StudyLedger, copyFolders: readonly string[]): Promise<void> {
     const own = this.#tree.folders;
     for (const folder of own) this.folders.set(folder, (await this.#disk.names(folder)).files);
     for (const folder of own) await this.#readFolder(folder);
@@ -241,7 +241,7 @@ function seenHere(
 
 /** Only `export` needs every video. Any other command has to tell copies of one video apart. */
 function wantedVideos(
-  { home, results, copies, ledger }: Records & { readonly ledger: Ledger },
+  { home, results, copies, ledger }: Records & { readonly ledger: StudyLedger },
   { isThorough }: ScanOptions,
 ): WantedVideo[] {
   const names = new Map(Object.entries(ledger.recordings).map(([name, { run }]) => [run, name]));

@@ -11,10 +11,10 @@ import {
   recordingFinder,
   type RecordingState,
   type RecordingView,
-  viewOf,
+  recordingViewOf,
 } from "./core/recording_state.ts";
 import { newRun, recordedPaths } from "./core/runs.ts";
-import type { Study } from "./core/study.ts";
+import type { DecidedStudy } from "./core/study.ts";
 import { unreadFile } from "./pose_reading.ts";
 import { judgeExports, judgeTables } from "./saved_exports.ts";
 import { ifPresent, StudyDisk } from "./study_disk.ts";
@@ -33,7 +33,7 @@ interface StudyHints {
 }
 
 interface NearbyStudy {
-  readonly study: Study;
+  readonly study: DecidedStudy;
   readonly find: ReturnType<typeof recordingFinder>;
   /** The files that were taken to be unchanged, without a read. */
   readonly assumed: ReadonlySet<string>;
@@ -56,7 +56,7 @@ export class StudyState implements AsyncDisposable {
   }
 
   /** Returns the study around a folder. Files that have their recorded size count as unchanged. */
-  async around(folder: string): Promise<Study> {
+  async around(folder: string): Promise<DecidedStudy> {
     return (await this.#scan(folder, true)).study;
   }
 
@@ -103,7 +103,7 @@ export class StudyState implements AsyncDisposable {
 
   async #withExports(
     view: RecordingView,
-    study: Study,
+    study: DecidedStudy,
     name: string | undefined,
   ): Promise<RecordingState> {
     const places = view.files.flatMap(({ path }) => this.#exportPlaces.get(path) ?? []);
@@ -115,7 +115,7 @@ export class StudyState implements AsyncDisposable {
   }
 
   /** Reads the files of the recording itself. If one has changed, the study is scanned without assumptions. */
-  async #find(file: string, assumes = true): Promise<{ view: RecordingView; study: Study }> {
+  async #find(file: string, assumes = true): Promise<{ view: RecordingView; study: DecidedStudy }> {
     const { study, find, assumed } = await this.#scan(dirname(file), assumes);
     const view = find(file) ?? find(await this.disk.spelled(study.scan.home, file));
     if (view === undefined) return { view: await this.#loneFile(file), study };
@@ -132,7 +132,7 @@ export class StudyState implements AsyncDisposable {
     const traits = { run, isCorrected: false, isExpected: true, isAside: false };
     const file = sha256 === undefined ? undefined : { ...unreadFile(path, sha256), ...traits };
     const loss = { type: "lost", path, sha256, isCorrected: false, left: undefined } as const;
-    return viewOf({
+    return recordingViewOf({
       video: { path: "", place: undefined },
       runs: [run],
       sharesVideo: false,

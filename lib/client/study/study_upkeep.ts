@@ -11,7 +11,7 @@ import { FOLDER_RECORD, isWorkPlace } from "./core/file_names.ts";
 import { taskOf } from "./core/job_record.ts";
 import type { RecordingState } from "./core/recording_state.ts";
 import { predictionsOf } from "./core/runs.ts";
-import type { Recording } from "./core/study.ts";
+import type { StudyRecording } from "./core/study.ts";
 import { emptyFolderRecord, type FolderRecord } from "./core/study_records.ts";
 import { recordedPath } from "./local_paths.ts";
 import { renewStudyColumns } from "./study_columns.ts";
@@ -46,7 +46,7 @@ export async function updateRecords(
 }
 
 /** Returns what lets this computer's jobs find their results after a move, and know of corrections. */
-export function sightingsOf(recordings: readonly Recording[]): Map<JobId, Sighting> {
+export function sightingsOf(recordings: readonly StudyRecording[]): Map<JobId, Sighting> {
   const sightings = new Map<JobId, Sighting>();
   for (const { runs, verdict } of recordings) {
     if (verdict.type === "lost" || verdict.type === "unreadable") continue;

@@ -71,7 +71,7 @@ async function hasContent(disk: StudyDisk, path: string, wanted: WantedFile): Pr
  * Returns the videos of a study with their fingerprints. It reads only those that have the size or the
  * name of a wanted one, because a file in a cloud folder may have to be downloaded first.
  */
-export async function findVideos(
+export async function findStudyVideos(
   disk: StudyDisk,
   { top, folders }: FolderTree,
   wanted: readonly WantedVideo[],

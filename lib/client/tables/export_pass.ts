@@ -9,7 +9,7 @@ import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
 import { COMBINED_NAME } from "../study/core/file_names.ts";
 import { otherStudiesIn } from "../study/core/scan.ts";
-import type { Study } from "../study/core/study.ts";
+import type { DecidedStudy } from "../study/core/study.ts";
 import { faultOf, StudyDisk } from "../study/study_disk.ts";
 import { wholeTree } from "../study/study_folders.ts";
 import { readStudy } from "../study/study_scan.ts";
@@ -126,10 +126,10 @@ export class ExportPasses implements AsyncDisposable {
 
   /** @throws {UsageError} If an answer names nothing that it can settle. */
   async #withOptions(
-    found: Study,
+    found: DecidedStudy,
     untracked: readonly UntrackedVideo[],
     disk: StudyDisk,
-  ): Promise<Study> {
+  ): Promise<DecidedStudy> {
     const home = this.#home;
     const { use = [], drop = [], formats, maxTracks, combined: isAsked = false } = this.#options;
     let study = drop.length > 0 ? withDrops(found, untracked, drop) : found;
@@ -169,14 +169,14 @@ function overruledText([first = "", ...others]: readonly string[]): string {
 }
 
 function hasResults(
-  { recordings, outliers }: Study,
+  { recordings, outliers }: DecidedStudy,
   untracked: readonly UntrackedVideo[],
 ): boolean {
   return recordings.length + untracked.length > 0 ||
     outliers.some(({ reason, run }) => reason === "unlinked" && run.results.length > 0);
 }
 
-function noRecordings({ scan, faults: [fault] }: Study): UsageError {
+function noRecordings({ scan, faults: [fault] }: DecidedStudy): UsageError {
   if (fault !== undefined) return badInput(unreadableText(fault));
   const folder = shownPath(scan.home) === "." ? "This folder" : shownPath(scan.home);
   const others = otherStudiesIn(scan).map(shownPath);

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { COMBINED_NAME, INDEX_NAME, TABLES_FOLDER } from "../study/core/file_names.ts";
-import { jobResultOf, type RecordingState, viewOf } from "../study/core/recording_state.ts";
-import type { Study } from "../study/core/study.ts";
+import { jobResultOf, type RecordingState, recordingViewOf } from "../study/core/recording_state.ts";
+import type { DecidedStudy } from "../study/core/study.ts";
 import { judgeExports, judgeTables } from "../study/saved_exports.ts";
 import { StudyDisk } from "../study/study_disk.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
@@ -13,7 +13,7 @@ import { planCombined } from "./core/combined_plan.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
 import { accountForFiles } from "./core/file_accounts.ts";
 import { hasOpenQuestions, openQuestions } from "./core/open_questions.ts";
-import type { ReadyRow, Row } from "./core/table_rows.ts";
+import type { ReadyRow, RecordingRow } from "./core/table_rows.ts";
 import type { ExportContext, ExportReport } from "./export_contract.ts";
 import { changeWarnings, coverageWarnings } from "./export_warnings.ts";
 import { problemLines } from "./problem_text.ts";
@@ -28,9 +28,9 @@ export type SummaryContext = Required<Omit<ExportContext, "run">>;
 
 /** A plan that has been carried out, and the snapshot that it was made from. */
 export interface AppliedPlan {
-  readonly study: Study;
+  readonly study: DecidedStudy;
   readonly plan: ExportPlan;
-  readonly dropped: readonly Row[];
+  readonly dropped: readonly RecordingRow[];
   readonly files: StudyFiles;
   readonly disk: StudyDisk;
 }
@@ -112,7 +112,7 @@ async function keepRecords(
     const { runs, files: [first, second] } = recording;
     if (!hasChanged && first?.isCorrected === false && second === undefined) continue;
     for (const run of runs) {
-      const view = jobResultOf(viewOf(recording, run), study);
+      const view = jobResultOf(recordingViewOf(recording, run), study);
       const exports = await judgeExports(now, view);
       const tables = await judgeTables(now, view, { ...study, ledger: plan.ledger }, name);
       states.push({ ...view, exports, tables });

@@ -6,12 +6,12 @@ import { isFormula } from "../../text/csv.ts";
 import { someNames } from "../../text/name_list.ts";
 import { TABLES_FOLDER } from "../study/core/file_names.ts";
 import { otherStudiesIn } from "../study/core/scan.ts";
-import type { Study } from "../study/core/study.ts";
+import type { DecidedStudy } from "../study/core/study.ts";
 import { mixedModelWarning } from "../study/study_warnings.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
 import type { StudyFile } from "./core/file_accounts.ts";
 import { asksForPart } from "./core/frame_coverage.ts";
-import type { Row } from "./core/table_rows.ts";
+import type { RecordingRow } from "./core/table_rows.ts";
 import { recordingNames } from "./problem_text.ts";
 import { predictionOf, type RecordingModel } from "./recording_model.ts";
 import type { IndexRow } from "./table_index.ts";
@@ -34,7 +34,7 @@ function pathsWith(files: readonly StudyFile[], wanted: StudyFile["reason"]): st
 export function coverageWarnings(
   { rows: recordings, ledger }: ExportPlan,
   rows: readonly IndexRow[],
-  { study, files }: { readonly study: Study; readonly files: readonly StudyFile[] },
+  { study, files }: { readonly study: DecidedStudy; readonly files: readonly StudyFile[] },
 ): string[] {
   const partial = recordings.flatMap((recording) => {
     const { name, problem } = recording;
@@ -103,7 +103,7 @@ export function coverageWarnings(
  * @param retired The new paths of the tables that were retired.
  */
 export function changeWarnings(
-  models: ReadonlyMap<Row, RecordingModel>,
+  models: ReadonlyMap<RecordingRow, RecordingModel>,
   renewed: readonly IndexRow[],
   retired: readonly string[],
 ): string[] {

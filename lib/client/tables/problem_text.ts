@@ -10,7 +10,7 @@ import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
 import { predictionsOf } from "../study/core/runs.ts";
 import { type Missing, otherStudiesIn, type Unreadable } from "../study/core/scan.ts";
-import type { Study } from "../study/core/study.ts";
+import type { DecidedStudy } from "../study/core/study.ts";
 import type { Version } from "../study/core/verdict.ts";
 import { recordedPath } from "../study/local_paths.ts";
 import { faultOf, ifPresent, type StudyDisk } from "../study/study_disk.ts";
@@ -20,14 +20,14 @@ import { RESUME_ADVICE } from "../view/partial_results.ts";
 import { isDroppableFolder, mayBeDropped, type RefusedChoice } from "./core/answers.ts";
 import type { OpenQuestions, Stray } from "./core/open_questions.ts";
 import type { TableProblem } from "./core/table_problem.ts";
-import type { Row } from "./core/table_rows.ts";
+import type { RecordingRow } from "./core/table_rows.ts";
 
 /** Reasons and conflicts that are listed. The index has all recordings. */
 const LISTED_MAX = 5;
 const RELINK = "Open it in SLEAP, select its video, and save it.";
 
 interface ProblemContext {
-  readonly study: Study;
+  readonly study: DecidedStudy;
   readonly disk: StudyDisk;
   readonly questions: OpenQuestions;
   /** Further files that could not be replaced or removed. */
@@ -36,7 +36,7 @@ interface ProblemContext {
 
 /** Returns the lines that explain the problems, with the commands that settle them. */
 export async function problemLines(
-  rows: readonly Row[],
+  rows: readonly RecordingRow[],
   context: ProblemContext,
 ): Promise<string[]> {
   const { study, disk, questions: { strays, missing, faults }, blocked } = context;
@@ -77,7 +77,7 @@ export function refusedChoiceText(choice: Exclude<RefusedChoice, { type: "unread
 }
 
 /** @param strays All for the same reason. */
-function strayLines(strays: readonly Stray[], study: Study): string[] {
+function strayLines(strays: readonly Stray[], study: DecidedStudy): string[] {
   const [first] = strays;
   if (first === undefined) return [];
   const { file, outlier: { reason, mayConfirm, video } } = first;
@@ -116,14 +116,14 @@ function strayLines(strays: readonly Stray[], study: Study): string[] {
 }
 
 /** Returns the widest folders around the files that hold nothing of a recording, or else the files. */
-function widestDroppable(files: readonly string[], study: Study): string[] {
+function widestDroppable(files: readonly string[], study: DecidedStudy): string[] {
   const isDroppable = memoized(isDroppableFolder(study));
   return [
     ...new Set(files.map((file) => ancestorsOf(dirname(file)).findLast(isDroppable) ?? file)),
   ];
 }
 
-function missingLines(missing: readonly Missing[], study: Study): string[] {
+function missingLines(missing: readonly Missing[], study: DecidedStudy): string[] {
   if (missing.length === 0) return [];
   const paths = missing.map(({ path }) => path);
   const [has, it] = missing.length === 1 ? ["has", "it"] : ["have", "them"];
@@ -135,13 +135,13 @@ function missingLines(missing: readonly Missing[], study: Study): string[] {
   ];
 }
 
-function dropCommand({ scan: { home } }: Study, paths: readonly string[]): string {
+function dropCommand({ scan: { home } }: DecidedStudy, paths: readonly string[]): string {
   const flags = paths.map((path) => `--drop ${shellWord(recordedPath(home, path))}`);
   return [exportCommand(home), ...flags].join(" ");
 }
 
 /** Names the unknown paths that are no recording's problem. */
-function unreadableLines(faults: readonly Unreadable[], study: Study): string[] {
+function unreadableLines(faults: readonly Unreadable[], study: DecidedStudy): string[] {
   const lines = faults.slice(0, LISTED_MAX).map(unreadableText);
   const more = faults.length - lines.length;
   if (more > 0) lines.push(`--verbose lists ${count(more, "more path")} that cannot be read.`);
@@ -157,7 +157,7 @@ interface Conflict {
 }
 
 async function recordingLines(
-  rows: readonly Row[],
+  rows: readonly RecordingRow[],
   { study, disk }: ProblemContext,
 ): Promise<string[]> {
   const command = exportCommand(study.scan.home);
@@ -165,7 +165,7 @@ async function recordingLines(
   const edited = foreignText(
     all.flatMap(({ problem }) => problem?.type === "edited" ? problem.path : []),
   );
-  const textOf = ({ problem }: Row) => problem && problemText(problem, study, edited);
+  const textOf = ({ problem }: RecordingRow) => problem && problemText(problem, study, edited);
   const conflicts = all.flatMap(({ name, problem }) =>
     problem?.type === "conflict" ? { name, versions: problem.versions } : []
   );
@@ -192,7 +192,7 @@ async function recordingLines(
 }
 
 /** Returns whole sentences, which do not name the recording. A conflict needs several lines. */
-function problemText(problem: TableProblem, { scan }: Study, edited: string): string | undefined {
+function problemText(problem: TableProblem, { scan }: DecidedStudy, edited: string): string | undefined {
   const command = exportCommand(scan.home);
   switch (problem.type) {
     case "conflict":

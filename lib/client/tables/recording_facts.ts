@@ -15,9 +15,9 @@ import { isQualityFile, isWarningsFile, QUALITY_NAME } from "../../sleap/runner/
 import { someNames } from "../../text/name_list.ts";
 import { TABLES_WORK } from "../study/core/file_names.ts";
 import { inputOf, type StudyJob } from "../study/core/job_record.ts";
-import type { Entry, RecordingFacts } from "../study/core/ledger.ts";
-import { counts, viewOf } from "../study/core/recording_state.ts";
-import { predictionsOf, type Run } from "../study/core/runs.ts";
+import type { StudyEntry, RecordingFacts } from "../study/core/ledger.ts";
+import { counts, recordingViewOf } from "../study/core/recording_state.ts";
+import { predictionsOf, type PoseRun } from "../study/core/runs.ts";
 import { recordedPath } from "../study/local_paths.ts";
 import { judgeExports } from "../study/saved_exports.ts";
 import { ifPresent, type StudyDisk } from "../study/study_disk.ts";
@@ -51,7 +51,7 @@ export async function renewFacts(
   const { home, disk } = context;
   const { animals } = ledger;
   const placed = new Set(placements.map(({ table }) => table));
-  const finished: [ReadyRow, Entry][] = [];
+  const finished: [ReadyRow, StudyEntry][] = [];
   const toMeasure: ReadyRow[] = [];
   let hasChanged = false;
   for (const row of rows.filter(isReady)) {
@@ -86,7 +86,7 @@ export async function renewFacts(
 
 /** Reads the timestamps of a video if the study lacks them. Returns whether it has tried. */
 async function renewClock(
-  entry: Entry,
+  entry: StudyEntry,
   video: string | undefined,
   { home, disk }: FactContext,
 ): Promise<boolean> {
@@ -109,7 +109,7 @@ async function sourcesOf(
     readonly download: string;
   },
 ): Promise<FactSources> {
-  const view = viewOf(recording, file.run);
+  const view = recordingViewOf(recording, file.run);
   const original = measurementsOf(file.run);
   const current = (await judgeExports(disk, view)).filter(({ state }) => state === "current");
   for (const path of [download, ...current.map(({ place }) => place.record)]) {
@@ -140,7 +140,7 @@ function resultOf(
 }
 
 /** Returns where the measurements of a run's predictions belong. */
-function measurementsOf(run: Run): string | undefined {
+function measurementsOf(run: PoseRun): string | undefined {
   const predictions = predictionsOf(run);
   if (predictions === undefined) return undefined;
   return resultOf(run.job, predictions, isQualityFile) ??
@@ -150,7 +150,7 @@ function measurementsOf(run: Run): string | undefined {
 /** Leaves the flags as they are, because they depend on the other recordings. */
 async function readFacts(
   row: ReadyRow,
-  { entry: { clock, facts: old }, sources }: { entry: Entry; sources: FactSources },
+  { entry: { clock, facts: old }, sources }: { entry: StudyEntry; sources: FactSources },
   { home, disk }: FactContext,
 ): Promise<RecordingFacts> {
   const { file } = row;
@@ -183,7 +183,7 @@ async function readFacts(
  * @param animals Replaces the number that each video was tracked with.
  */
 async function assessFlags(
-  rows: readonly (readonly [ReadyRow, Entry])[],
+  rows: readonly (readonly [ReadyRow, StudyEntry])[],
   { home, animals, ignored }: {
     readonly home: string;
     readonly animals: number | undefined;

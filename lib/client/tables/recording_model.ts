@@ -11,9 +11,9 @@ import {
   type RecordedModelFile,
   taskOf,
 } from "../study/core/job_record.ts";
-import type { Run } from "../study/core/runs.ts";
+import type { PoseRun } from "../study/core/runs.ts";
 import { ifPresent, type StudyDisk } from "../study/study_disk.ts";
-import type { Row } from "./core/table_rows.ts";
+import type { RecordingRow } from "./core/table_rows.ts";
 
 const WEIGHTS_NAME = "best.ckpt";
 
@@ -24,7 +24,7 @@ export interface RecordingModel {
   readonly files: readonly RecordedModelFile[];
 }
 
-type Subject = Pick<Row, "file" | "recording">;
+type Subject = Pick<RecordingRow, "file" | "recording">;
 
 /**
  * Returns the model of each recording.
@@ -56,10 +56,10 @@ export async function findRecordingModels<One extends Subject>(
 }
 
 /** Returns the run of the model. A tracker may have read its predictions, or a merge have kept them. */
-export function predictionOf({ file, recording }: Subject): Run | undefined {
+export function predictionOf({ file, recording }: Subject): PoseRun | undefined {
   if (file === undefined || recording === undefined) return undefined;
   const input = inputOf(file.run.job)?.sha256;
-  const isSource = ({ results, sample, job }: Run) =>
+  const isSource = ({ results, sample, job }: PoseRun) =>
     file.run.job
       ? results.some(({ sha256 }) => input && sha256 === input)
       : job !== undefined && sharePoses(sample, file.sample);

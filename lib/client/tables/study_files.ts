@@ -10,7 +10,7 @@ import { shownPath } from "../../os/shown_path.ts";
 import { replaceText, withStagingFile } from "../../remote/run/staging_file.ts";
 import { OLD_TABLES_RECORD } from "../study/compat/old_records.ts";
 import { COMBINED_NAME, INDEX_NAME, tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
-import type { Ledger } from "../study/core/ledger.ts";
+import type { StudyLedger } from "../study/core/ledger.ts";
 import type { StudyDisk } from "../study/study_disk.ts";
 import type { SavedLedger } from "../study/study_scan.ts";
 import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
@@ -32,7 +32,7 @@ export class StudyFiles {
   }
 
   /** Writes the ledger, unless only the order of its keys has changed. A study may be read-only. */
-  async save(ledger: Ledger): Promise<void> {
+  async save(ledger: StudyLedger): Promise<void> {
     const path = join(this.#home, TABLES_RECORD);
     const text = JSON.stringify(ledger);
     const isSame = text === this.#savedText ||
@@ -51,7 +51,7 @@ export class StudyFiles {
   }
 
   /** Returns false if a file that may be the user's has the name. Changes `ledger`. */
-  async saveIndex(text: string, ledger: Ledger): Promise<boolean> {
+  async saveIndex(text: string, ledger: StudyLedger): Promise<boolean> {
     const path = join(this.#home, INDEX_NAME);
     const sha256 = sha256OfText(text);
     const found = await this.#disk.sha256(path);
@@ -69,7 +69,7 @@ export class StudyFiles {
   /** Returns false if a file of the user's has the name. Changes `ledger`. */
   async writeCombined(
     { parts, basis, unrecorded }: Extract<CombinedStep, { type: "write" }>,
-    ledger: Ledger,
+    ledger: StudyLedger,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { writeCombinedTable } = await import("./combined_table.ts");

@@ -8,14 +8,14 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import type { LocalStore, SubmissionSummary } from "../local/local_store.ts";
 import { taskOf } from "../study/core/job_record.ts";
 import { otherStudiesIn } from "../study/core/scan.ts";
-import type { Study } from "../study/core/study.ts";
+import type { DecidedStudy } from "../study/core/study.ts";
 import type { StudyDisk } from "../study/study_disk.ts";
 import type { Submission, SubmittedTask } from "../view/submission_record.ts";
 import type { SubmittedVideo } from "./core/untracked_videos.ts";
 
 /** Returns the videos of the latest job first. */
 export async function readSubmittedVideos(
-  { scan, recordings, outliers, faults }: Study,
+  { scan, recordings, outliers, faults }: DecidedStudy,
   { store, disk, warn }: {
     readonly store: LocalStore;
     readonly disk: StudyDisk;

@@ -13,7 +13,7 @@ import { missingTable, NO_FRAMES } from "../../sleap/labels/tables/core/table_re
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { isTableFormat, type TableFormat } from "../../sleap/runner/prediction_export.ts";
 import { ProgressMeter } from "../../sleap/runner/progress_meter.ts";
-import type { Study } from "../study/core/study.ts";
+import type { DecidedStudy } from "../study/core/study.ts";
 import type { StudyDisk } from "../study/study_disk.ts";
 import type { PlannedRow, Stock, TableSource } from "./core/export_plan.ts";
 import { isReady, type ReadyRow } from "./core/table_rows.ts";
@@ -41,7 +41,7 @@ export class TableDrafts {
   }
 
   /** Adds the drafts that have not become tables yet to the recordings' supplies. */
-  addTo({ supplies }: Stock, { ledger }: Study): void {
+  addTo({ supplies }: Stock, { ledger }: DecidedStudy): void {
     for (const [row, supply] of this.#drafts.size > 0 ? supplies : []) {
       for (const format of ledger.formats.filter(isTableFormat)) {
         const draft = isReady(row) ? this.#drafts.get(keyOf(row, format)) : undefined;

@@ -6,10 +6,10 @@ import { QUALITY_FLAG_KINDS } from "../../sleap/quality/video_quality.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import type { ExportedRecording } from "./export_types.ts";
 import { tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
-import type { Ledger } from "../study/core/ledger.ts";
+import type { StudyLedger } from "../study/core/ledger.ts";
 import { LOCAL_PATHS as paths } from "../study/local_paths.ts";
 import { timeSourceOf } from "./core/combined_plan.ts";
-import type { Row } from "./core/table_rows.ts";
+import type { RecordingRow } from "./core/table_rows.ts";
 import { type ProblemKind, problemKind } from "./core/table_problem.ts";
 
 /** A recording, and why it has no current table. */
@@ -19,10 +19,10 @@ export interface IndexRow extends Omit<ExportedRecording, "file"> {
 }
 
 export function indexRow(
-  row: Row,
+  row: RecordingRow,
   { home, ledger, model }: {
     readonly home: string;
-    readonly ledger: Ledger;
+    readonly ledger: StudyLedger;
     readonly model: string | null;
   },
 ): IndexRow {

@@ -8,7 +8,7 @@ import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { isPoseFile, tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
 import type { RecordedInput, StudyJob } from "../study/core/job_record.ts";
-import { currentOf, viewOf } from "../study/core/recording_state.ts";
+import { currentOf, recordingViewOf } from "../study/core/recording_state.ts";
 import { predictionsOf } from "../study/core/runs.ts";
 import { judgeTables } from "../study/saved_exports.ts";
 import { faultOf, StudyDisk } from "../study/study_disk.ts";
@@ -66,7 +66,7 @@ export async function tableOrigin(path: string, known: KnownPredictions): Promis
     );
   }
   const recording = study.recordings.find(({ last }) => last?.name === name);
-  const view = recording?.runs[0] && viewOf(recording, recording.runs[0]);
+  const view = recording?.runs[0] && recordingViewOf(recording, recording.runs[0]);
   const file = view && currentOf(view);
   const tables = view ? await judgeTables(disk, view, study, name) : [];
   if (!file || tables.find((one) => one.file === table)?.state !== "current") {

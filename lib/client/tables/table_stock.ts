@@ -12,24 +12,24 @@ import {
 } from "../../sleap/runner/prediction_export.ts";
 import { isWorkPlace, tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
 import type { TableRecord } from "../study/core/ledger.ts";
-import { counts, type PlacedExport, viewOf } from "../study/core/recording_state.ts";
-import type { Study } from "../study/core/study.ts";
+import { counts, type PlacedExport, recordingViewOf } from "../study/core/recording_state.ts";
+import type { DecidedStudy } from "../study/core/study.ts";
 import { judgeExports, tableState } from "../study/saved_exports.ts";
 import { faultOf, ifPresent, type StudyDisk } from "../study/study_disk.ts";
 import { locate } from "../study/video_search.ts";
 import type { Occupant, Stock, Supply, TableSource } from "./core/export_plan.ts";
 import type { TableProblem } from "./core/table_problem.ts";
-import { isReady, type ReadyRow, type Row } from "./core/table_rows.ts";
+import { isReady, type ReadyRow, type RecordingRow } from "./core/table_rows.ts";
 import { workPlaceOf } from "./work_folder.ts";
 
 interface StockContext {
   readonly disk: StudyDisk;
-  readonly study: Study;
+  readonly study: DecidedStudy;
   /** The files that were sent to a worker, each with the reason if its export has failed. */
   readonly sent: ReadonlyMap<string, string | undefined>;
 }
 
-export async function readStock(rows: readonly Row[], context: StockContext): Promise<Stock> {
+export async function readStock(rows: readonly RecordingRow[], context: StockContext): Promise<Stock> {
   const { ledger } = context.study;
   const ready = rows.filter(isReady);
   const wanted = ready.flatMap(({ name }) => ledger.formats.map((one) => tableName(name, one)));
@@ -39,7 +39,7 @@ export async function readStock(rows: readonly Row[], context: StockContext): Pr
   ) {
     occupants.set(table, await occupantOf(table, context));
   }
-  const supplies = new Map<Row, Supply>();
+  const supplies = new Map<RecordingRow, Supply>();
   for (const row of ready) supplies.set(row, await supplyOf(row, occupants, context));
   return { occupants, supplies };
 }
@@ -69,7 +69,7 @@ async function supplyOf(
   const sources = await currentTables(row, occupants, context);
   const lacking = formats.filter((format) => !sources.has(format));
   const downloads = lacking.length > 0 ? [workPlaceOf(row, home)] : [];
-  const exports = await judgeExports(disk, viewOf(recording, file.run), downloads);
+  const exports = await judgeExports(disk, recordingViewOf(recording, file.run), downloads);
   const job = downloads[0] && await ifPresent(disk.provenance(downloads[0].record));
   const codes = job?.stage_outcomes?.map(({ code }) => code) ?? [];
   for (const format of lacking) {
@@ -107,7 +107,7 @@ async function currentTables(
   occupants: Stock["occupants"],
   { disk, study: { ledger, scan } }: StockContext,
 ): Promise<Map<ExportFormat, TableSource>> {
-  const view = viewOf(recording, file.run);
+  const view = recordingViewOf(recording, file.run);
   const arrived = Object.entries(ledger.arriving ?? {}).filter(([, { input }]) =>
     input === file.sha256
   );

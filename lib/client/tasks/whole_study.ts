@@ -26,11 +26,11 @@ import type { LocalStore } from "../local/local_store.ts";
 import { combinedFrom } from "../study/core/combined_parts.ts";
 import { inputOf, scopeOf, type StudyJob, taskOf } from "../study/core/job_record.ts";
 import { COMBINED_NAME, INDEX_NAME } from "../study/core/file_names.ts";
-import type { Ledger } from "../study/core/ledger.ts";
+import type { StudyLedger } from "../study/core/ledger.ts";
 import { recordedPath } from "../study/local_paths.ts";
 import { ifPresent } from "../study/study_disk.ts";
 import { markedHome } from "../study/study_folders.ts";
-import { readLedger } from "../study/study_scan.ts";
+import { readStudyLedger } from "../study/study_scan.ts";
 import { StudyState } from "../study/study_state.ts";
 import { pathNames } from "../view/job_names.ts";
 
@@ -98,7 +98,7 @@ export async function readWholeStudy(
   const [home] = homes;
   if (home === undefined || homes.size > 1) return undefined;
 
-  const record = (await ifPresent(readLedger(study.disk, home)))?.ledger;
+  const record = (await ifPresent(readStudyLedger(study.disk, home)))?.ledger;
   const index = await readIndex(home, record, study);
   const { recordings, unsearched } = await findRecordings(home, index ?? [], study);
   const paths = await submittedPaths(own, store);
@@ -186,7 +186,7 @@ function nameInStudy(home: string, path: string): string {
 /** Returns `undefined` unless the file has the bytes that an export has written. */
 async function readIndex(
   home: string,
-  record: Ledger | undefined,
+  record: StudyLedger | undefined,
   study: StudyState,
 ): Promise<IndexRow[] | undefined> {
   const path = join(home, INDEX_NAME);
@@ -298,7 +298,7 @@ function withoutFiles(video: string, unmeasured: string): OtherVideo[] {
 /** An export that was interrupted, or has found the file open, leaves an earlier combined table. */
 function isCombinedFrom(
   index: readonly IndexRow[],
-  record: Ledger,
+  record: StudyLedger,
   sha256: string | undefined,
 ): boolean {
   const names = index.flatMap(({ csv }) => csv?.replace(/^tables\/|\.csv$/g, "") ?? []);

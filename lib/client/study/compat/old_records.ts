@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { EXPORT_FORMATS } from "../../../sleap/runner/prediction_export.ts";
 import { tableName } from "../core/file_names.ts";
-import { emptyLedger, entrySchema, type Ledger, ledgerSchema } from "../core/ledger.ts";
+import { emptyLedger, entrySchema, type StudyLedger, ledgerSchema } from "../core/ledger.ts";
 import { placeFiles } from "../core/runs.ts";
 import type { Scan } from "../core/scan.ts";
 import { dropKey } from "../core/study.ts";
@@ -50,13 +50,13 @@ export const oldLedgerSchema = ledgerSchema
     dropped: z.array(z.string()),
     recordings: z.record(innerPathSchema, oldEntrySchema),
   }).transform(({ dropped, recordings, dropped_paths = [], dropped_videos = {}, ...rest }) => {
-    const ledger: Ledger = { ...emptyLedger(), ...rest, format: 2, dropped_paths };
+    const ledger: StudyLedger = { ...emptyLedger(), ...rest, format: 2, dropped_paths };
     for (const name of dropped) ledger.dropped_videos[name] = dropped_videos[name] ?? {};
     for (const [name, old] of Object.entries(recordings)) addEntry(ledger, name, old);
     return ledger;
   });
 
-function addEntry(ledger: Ledger, name: string, old: z.infer<typeof oldEntrySchema>): void {
+function addEntry(ledger: StudyLedger, name: string, old: z.infer<typeof oldEntrySchema>): void {
   const { predictions, source = predictions, run: job, origin, accepted, ...rest } = old;
   const [table] = EXPORT_FORMATS.flatMap((format) => ledger.tables[tableName(name, format)] ?? []);
   if (table === undefined) return;
@@ -77,7 +77,7 @@ function addEntry(ledger: Ledger, name: string, old: z.infer<typeof oldEntrySche
 }
 
 /** Up to version 0.6.0, an entry does not name its job. The file behind its table shows that. */
-function withJobs(old: Ledger, scan: Scan): Ledger {
+function withJobs(old: StudyLedger, scan: Scan): StudyLedger {
   const ledger = structuredClone(old);
   const runs = placeFiles(scan, emptyLedger()).filter(({ jobId }) => jobId !== undefined);
   for (const entry of Object.values(ledger.recordings)) {
@@ -97,7 +97,7 @@ function withJobs(old: Ledger, scan: Scan): Ledger {
 }
 
 /** Adds the user's answers, which lay beside the files that they concern. */
-export function withOldChoices(old: Ledger, scan: Scan): Ledger {
+export function withOldChoices(old: StudyLedger, scan: Scan): StudyLedger {
   const { paths, home, folderRecords } = scan;
   const ledger = withJobs(old, scan);
   const runs = placeFiles(scan, ledger);

@@ -1,7 +1,7 @@
 /** Says what a study's combined table is made from. */
 
 import { tableName } from "./file_names.ts";
-import type { Ledger, VideoClock } from "./ledger.ts";
+import type { StudyLedger, VideoClock } from "./ledger.ts";
 
 /** The table of one recording, and the source of its times. */
 export interface CombinedPart {
@@ -13,7 +13,7 @@ export interface CombinedPart {
 
 /** Returns the parts of a combined table of these recordings, and the digest that records them. */
 export function combinedFrom(
-  record: Ledger,
+  record: StudyLedger,
   names: readonly string[],
   digestOf: (text: string) => string,
 ): { parts: CombinedPart[]; basis: string } {

@@ -93,7 +93,7 @@ export const entrySchema = z.object({
   facts: factsSchema.optional(),
 });
 /** A recording that has tables. */
-export type Entry = z.infer<typeof entrySchema>;
+export type StudyEntry = z.infer<typeof entrySchema>;
 
 export const ledgerSchema = z.object({
   format: z.literal(2),
@@ -125,9 +125,9 @@ export const ledgerSchema = z.object({
   /** The digests of a combined table that has vanished. It is kept current again if it returns. */
   vanished_combined: z.array(z.string()).optional(),
 });
-export type Ledger = z.infer<typeof ledgerSchema>;
+export type StudyLedger = z.infer<typeof ledgerSchema>;
 
-export function emptyLedger(): Ledger {
+export function emptyLedger(): StudyLedger {
   return {
     format: 2,
     formats: ["csv"],

@@ -3,8 +3,8 @@
 import type { Proofreading, VideoExport } from "../../../sleap/quality/core/proofreading.ts";
 import { foreignPathOf } from "../../../sleap/runner/foreign_path.ts";
 import { inputOf, type StudyJob } from "./job_record.ts";
-import { predictionsOf, recordedPaths, type Run } from "./runs.ts";
-import type { Recording, Study } from "./study.ts";
+import { predictionsOf, recordedPaths, type PoseRun } from "./runs.ts";
+import type { StudyRecording, DecidedStudy } from "./study.ts";
 import type { Version } from "./verdict.ts";
 
 /** The names of one `.slp` file's exports in one folder. */
@@ -31,9 +31,9 @@ export interface PlacedExport extends VideoExport {
 
 /** A recording, seen from one of its files. */
 export interface RecordingView
-  extends Recording, Pick<Proofreading, "state" | "file" | "versions"> {
+  extends StudyRecording, Pick<Proofreading, "state" | "file" | "versions"> {
   /** The run of that file, its job, and where its predictions belong. */
-  readonly run: Run;
+  readonly run: PoseRun;
   readonly provenance: StudyJob | undefined;
   readonly predictions: string | undefined;
 }
@@ -47,10 +47,10 @@ export interface RecordingState extends RecordingView {
 
 /** Returns a function that finds the recording and the run of a file, or of a recorded path. */
 export function recordingFinder(
-  { recordings, outliers }: Study,
+  { recordings, outliers }: DecidedStudy,
 ): (path: string) => RecordingView | undefined {
-  const owners = new Map<string, { recording: Recording; run: Run }>();
-  for (const pathsOf of [recordedPaths, ({ files }: Run) => files.map(({ path }) => path)]) {
+  const owners = new Map<string, { recording: StudyRecording; run: PoseRun }>();
+  for (const pathsOf of [recordedPaths, ({ files }: PoseRun) => files.map(({ path }) => path)]) {
     for (const recording of [...recordings, ...outliers]) {
       for (const run of recording.runs) {
         for (const path of pathsOf(run)) owners.set(path, { recording, run });
@@ -59,19 +59,19 @@ export function recordingFinder(
   }
   return (path) => {
     const owner = owners.get(path);
-    return owner && viewOf(owner.recording, owner.run, path);
+    return owner && recordingViewOf(owner.recording, owner.run, path);
   };
 }
 
-export function viewOf(recording: Recording, run: Run, path?: string): RecordingView {
+export function recordingViewOf(recording: StudyRecording, run: PoseRun, path?: string): RecordingView {
   const isResult = run.results.some((one) => one.path === path && one.state === "current");
   const predictions = isResult ? path : predictionsOf(run);
   return { ...recording, ...stateOf(recording, run), run, provenance: run.job, predictions };
 }
 
 function stateOf(
-  { verdict, files, runs }: Recording,
-  run: Run,
+  { verdict, files, runs }: StudyRecording,
+  run: PoseRun,
 ): Pick<Proofreading, "state" | "file" | "versions"> {
   const counting = ({ path, isCorrected }: Version) => {
     const isRecorded = runs.some(({ untouched }) => untouched.size > 0);
@@ -104,11 +104,11 @@ function stateOf(
  * People compare models by tracking a video twice, so each job's results stand for themselves until a
  * file is corrected or chosen.
  */
-export function jobResultOf(view: RecordingView, study: Study): RecordingView {
+export function jobResultOf(view: RecordingView, study: DecidedStudy): RecordingView {
   const { verdict, files, runs, run, predictions } = view;
   const isPlain = (verdict.type === "conflict" || verdict.type === "counts") &&
     !files.some(({ isCorrected, isAside }) => isCorrected || isAside);
-  return isPlain && runs.length > 1 ? viewOf(study.judgeAlone(view, run), run, predictions) : view;
+  return isPlain && runs.length > 1 ? recordingViewOf(study.judgeAlone(view, run), run, predictions) : view;
 }
 
 /** Returns the version that counts. */

@@ -10,24 +10,24 @@ import { isJobId } from "../../../base/id.ts";
 import { jobOfRunId } from "../../../protocol/job/run.ts";
 import { parentJobId } from "../../../protocol/job/task.ts";
 import { likeness } from "./file_names.ts";
-import type { Entry, Ledger, TrackedVideo } from "./ledger.ts";
-import { predictionsOf, type Run } from "./runs.ts";
+import type { StudyEntry, StudyLedger, TrackedVideo } from "./ledger.ts";
+import { predictionsOf, type PoseRun } from "./runs.ts";
 import type { Scan } from "./scan.ts";
 
 /** A video, and where it is now if it was found. */
-export interface PlacedVideo extends TrackedVideo {
+export interface LocatedVideo extends TrackedVideo {
   readonly place: string | undefined;
 }
 
 /** What the last export has recorded about a recording, and under which name. */
 export interface NamedEntry {
   readonly name: string;
-  readonly entry: Entry;
+  readonly entry: StudyEntry;
 }
 
 export interface RunGroup {
-  readonly video: PlacedVideo;
-  readonly runs: Run[];
+  readonly video: LocatedVideo;
+  readonly runs: PoseRun[];
   /** Whether its video has other recordings, with other body parts. */
   readonly sharesVideo: boolean;
   last: NamedEntry | undefined;
@@ -36,7 +36,7 @@ export interface RunGroup {
 /** Returns a function that finds a video by its content. Of several copies, it takes the most similar path. */
 export function videoFinder(
   { paths, home, videos }: Scan,
-): (video: TrackedVideo, run: Run) => string | undefined {
+): (video: TrackedVideo, run: PoseRun) => string | undefined {
   const byContent = Map.groupBy(videos.keys(), (path) => videos.get(path));
   return ({ path, fingerprint }, run) => {
     const equal = fingerprint === undefined ? [] : byContent.get(fingerprint) ?? [];
@@ -49,9 +49,9 @@ export function videoFinder(
 
 /** @param videos The video of each run that is to get a table. */
 export function groupRuns(
-  videos: ReadonlyMap<Run, TrackedVideo>,
+  videos: ReadonlyMap<PoseRun, TrackedVideo>,
   scan: Scan,
-  ledger: Ledger,
+  ledger: StudyLedger,
 ): RunGroup[] {
   const find = videoFinder(scan);
   const placed = [...videos].map(([run, video]) => {
@@ -72,10 +72,10 @@ export function groupRuns(
 }
 
 function separateCopies(
-  placed: readonly { readonly run: Run; readonly video: PlacedVideo }[],
+  placed: readonly { readonly run: PoseRun; readonly video: LocatedVideo }[],
 ): Pick<RunGroup, "video" | "runs">[] {
   const copies: Pick<RunGroup, "video" | "runs">[] = [];
-  const fitOf = ({ place = "", path }: PlacedVideo) => likeness(place, path);
+  const fitOf = ({ place = "", path }: LocatedVideo) => likeness(place, path);
   const byFit = placed.toSorted((one, other) => fitOf(other.video) - fitOf(one.video));
   const displaced: typeof byFit = [];
   for (const one of byFit) {
@@ -95,7 +95,7 @@ function separateCopies(
 }
 
 /** Returns whether another task of a run's job has made one of the runs. */
-function hasTwin(runs: readonly Run[], { jobId = "" }: Run): boolean {
+function hasTwin(runs: readonly PoseRun[], { jobId = "" }: PoseRun): boolean {
   if (!isJobId(jobId)) return false;
   const task = jobOfRunId(jobId);
   return runs.some(({ jobId: other = "" }) =>
@@ -112,14 +112,14 @@ function mostAlike<Item>(
   return items[scores.indexOf(Math.max(...scores))];
 }
 
-function partsOf(runs: readonly Run[]): Set<string> {
+function partsOf(runs: readonly PoseRun[]): Set<string> {
   return new Set(runs.flatMap(({ files }) => files.flatMap(({ parts }) => parts)));
 }
 
 /** A run whose body parts are unknown could compete with any other, so it stays with the first. */
-function separateSubjects(runs: readonly Run[]): Run[][] {
-  let subjects: Run[][] = [];
-  const unknown: Run[] = [];
+function separateSubjects(runs: readonly PoseRun[]): PoseRun[][] {
+  let subjects: PoseRun[][] = [];
+  const unknown: PoseRun[] = [];
   for (const run of runs) {
     const parts = partsOf([run]);
     const related = subjects.filter((subject) => !partsOf(subject).isDisjointFrom(parts));
@@ -132,12 +132,12 @@ function separateSubjects(runs: readonly Run[]): Run[][] {
 }
 
 /** An entry belongs to the recording that has its run, or else to one of its video and its body parts. */
-function matchEntries(groups: readonly RunGroup[], { recordings }: Ledger): void {
+function matchEntries(groups: readonly RunGroup[], { recordings }: StudyLedger): void {
   const open = new Set(
     Object.entries(recordings).filter(([, entry]) => !entry.is_dropped)
       .map(([name, entry]) => ({ name, entry })),
   );
-  const match = (keyOf: (entry: Entry) => string, keysOf: (group: RunGroup) => string[]) => {
+  const match = (keyOf: (entry: StudyEntry) => string, keysOf: (group: RunGroup) => string[]) => {
     const byKey = Map.groupBy(open, ({ entry }) => keyOf(entry));
     for (const group of groups.filter(({ last }) => last === undefined)) {
       const parts = partsOf(group.runs);

@@ -13,11 +13,11 @@ import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { isPartialPredictions } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, likeness, recordingName } from "./file_names.ts";
 import { inputOf, isTrackerOnly, scopeOf, type StudyJob, videoOf } from "./job_record.ts";
-import type { KnownRun, Ledger, RunScope, TrackedVideo } from "./ledger.ts";
+import type { KnownRun, StudyLedger, RunScope, TrackedVideo } from "./ledger.ts";
 import type { PoseFile, RecordedCopy, RecordedResult, Scan } from "./scan.ts";
 
 /** What one run has made of its input, and all that was made of that. */
-export interface Run {
+export interface PoseRun {
   /** Its job's ID if it has one, and otherwise its origin. */
   readonly key: string;
   readonly results: RecordedResult[];
@@ -35,7 +35,7 @@ export interface Run {
   video: TrackedVideo | undefined;
 }
 
-export function newRun(key: string, known?: KnownRun): Run {
+export function newRun(key: string, known?: KnownRun): PoseRun {
   return {
     key,
     results: [],
@@ -53,25 +53,25 @@ export function newRun(key: string, known?: KnownRun): Run {
 }
 
 /** Returns the paths at which jobs and reviews have put a run's files. */
-export function recordedPaths({ results, copies }: Run): string[] {
+export function recordedPaths({ results, copies }: PoseRun): string[] {
   const current = results.filter(({ state }) => state === "current");
   return [...current, ...copies].map(({ path }) => path);
 }
 
 /** Returns where a run's predictions belong. A folder that was copied has them too. */
-export function predictionsOf({ results, files }: Run): string | undefined {
+export function predictionsOf({ results, files }: PoseRun): string | undefined {
   const paths = results.filter(({ state }) => state === "current").map(({ path }) => path);
   return paths.find((path) => files.some((file) => file.path === path)) ?? paths[0];
 }
 
-export function placeFiles(scan: Scan, ledger: Ledger): Run[] {
+export function placeFiles(scan: Scan, ledger: StudyLedger): PoseRun[] {
   const runs = recordedRuns(scan, ledger);
   const open = new Set(scan.files);
   const intact = new Set(scan.files.map(({ sha256 }) => sha256));
   const place = (
-    runKeys: (run: Run) => readonly (string | undefined)[],
+    runKeys: (run: PoseRun) => readonly (string | undefined)[],
     fileKey: (file: PoseFile) => string | undefined,
-    fits = (_run: Run, _file: PoseFile) => true,
+    fits = (_run: PoseRun, _file: PoseFile) => true,
   ) => {
     const index = indexRuns(runs.values(), runKeys);
     for (const file of open) {
@@ -101,7 +101,7 @@ export function placeFiles(scan: Scan, ledger: Ledger): Run[] {
   return all;
 }
 
-function recordedRuns(scan: Scan, ledger: Ledger): Map<string, Run> {
+function recordedRuns(scan: Scan, ledger: StudyLedger): Map<string, PoseRun> {
   const runs = new Map(Object.entries(ledger.runs).map(([key, run]) => [key, newRun(key, run)]));
   const ofJob = (id: string) => Object.assign(runs.getOrInsertComputed(id, newRun), { jobId: id });
   for (const result of scan.results) {
@@ -129,7 +129,7 @@ function recordedRuns(scan: Scan, ledger: Ledger): Map<string, Run> {
   return runs;
 }
 
-function addCopy(run: Run, copy: RecordedCopy): void {
+function addCopy(run: PoseRun, copy: RecordedCopy): void {
   const { base, origin_sha256 } = copy.record;
   run.copies.push(copy);
   if (origin_sha256 !== undefined) run.untouched.add(origin_sha256);
@@ -137,7 +137,7 @@ function addCopy(run: Run, copy: RecordedCopy): void {
   if (base !== undefined && run.sample.length === 0) run.sample = base.sample;
 }
 
-function addFile(run: Run, file: PoseFile): void {
+function addFile(run: PoseRun, file: PoseFile): void {
   const isOriginal = run.results.some(({ sha256 }) => sha256 === file.sha256);
   const isRecorded = recordedPaths(run).includes(file.path);
   run.files.push(file);
@@ -148,10 +148,10 @@ function addFile(run: Run, file: PoseFile): void {
 }
 
 function indexRuns<Key>(
-  runs: Iterable<Run>,
-  keysOf: (run: Run) => readonly (Key | undefined)[],
-): ReadonlyMap<Key | undefined, Run[]> {
-  const index = new Map<Key | undefined, Run[]>();
+  runs: Iterable<PoseRun>,
+  keysOf: (run: PoseRun) => readonly (Key | undefined)[],
+): ReadonlyMap<Key | undefined, PoseRun[]> {
+  const index = new Map<Key | undefined, PoseRun[]>();
   for (const run of runs) {
     for (const key of new Set(keysOf(run))) {
       if (key !== undefined) index.getOrInsert(key, []).push(run);
@@ -164,10 +164,10 @@ function indexRuns<Key>(
  * Chooses among runs that the evidence cannot tell apart, such as those of two empty arenas. Returns
  * `undefined` if runs of different videos are equally likely.
  */
-function likeliest(runs: readonly Run[] | undefined, file: PoseFile, scan: Scan): Run | undefined {
+function likeliest(runs: readonly PoseRun[] | undefined, file: PoseFile, scan: Scan): PoseRun | undefined {
   if (runs === undefined || runs.length < 2) return runs?.[0];
   const { dirname } = scan.paths;
-  const scoreOf = (run: Run) => {
+  const scoreOf = (run: PoseRun) => {
     const paths = recordedPaths(run);
     if (paths.includes(file.path)) return Infinity;
     const isBeside = paths.some((path) => dirname(path) === dirname(file.path));
@@ -180,7 +180,7 @@ function likeliest(runs: readonly Run[] | undefined, file: PoseFile, scan: Scan)
 
 /** Returns whether a file with a recorded name is an edit of that record's file, if no origin can tell. */
 function mayBeEdit(
-  run: Run,
+  run: PoseRun,
   file: PoseFile,
   { scan, intact }: { readonly scan: Scan; readonly intact: ReadonlySet<string> },
 ): boolean {
@@ -197,7 +197,7 @@ function mayBeEdit(
 }
 
 /** If a trainer writes no origin, only its poses show that a file was saved from another. */
-function addUnrecordedRuns(runs: Map<string, Run>, files: ReadonlySet<PoseFile>, scan: Scan): void {
+function addUnrecordedRuns(runs: Map<string, PoseRun>, files: ReadonlySet<PoseFile>, scan: Scan): void {
   const measured = new Map(scan.results.filter(({ job }) => !job).map((one) => [one.path, one]));
   const results = [...files].filter(({ path }) => measured.has(path));
   for (const file of new Set([...results, ...files])) {
@@ -215,7 +215,7 @@ function addUnrecordedRuns(runs: Map<string, Run>, files: ReadonlySet<PoseFile>,
 }
 
 /** The record of a copy names no job if its predictions had no provenance, or version 0.3.0 has made it. */
-function addUnattributedCopies(runs: readonly Run[], { copies }: Scan): void {
+function addUnattributedCopies(runs: readonly PoseRun[], { copies }: Scan): void {
   const byPath = indexRuns(runs, ({ files }) => files.map(({ path }) => path));
   for (const copy of copies.filter(({ record }) => record.run === undefined)) {
     const { base, source } = copy.record;
@@ -226,7 +226,7 @@ function addUnattributedCopies(runs: readonly Run[], { copies }: Scan): void {
 }
 
 /** The record of a job on labels does not show how many videos those had. */
-function scopeByFiles({ scope, job, jobId, results, files: [file] }: Run): RunScope {
+function scopeByFiles({ scope, job, jobId, results, files: [file] }: PoseRun): RunScope {
   if (scope !== "video" || file === undefined) return scope;
   if (jobId === undefined && isPartialPredictions(file.path)) return "partial";
   if (job ? !isPoseFile(inputOf(job)?.path ?? "") : results.length === 0) return scope;
@@ -238,7 +238,7 @@ function scopeByFiles({ scope, job, jobId, results, files: [file] }: Run): RunSc
 }
 
 /** A tracker's result is of the same frames as its input. Any other run is of the video whose poses it has. */
-function inheritVideos(runs: readonly Run[], scan: Scan): void {
+function inheritVideos(runs: readonly PoseRun[], scan: Scan): void {
   const open = new Set(
     runs.filter(({ scope, video, files }) => scope === "video" && !video && files.length > 0),
   );
@@ -271,7 +271,7 @@ function inheritVideos(runs: readonly Run[], scan: Scan): void {
  * video that its job has found, unless something suggests that this has taken the name of another:
  * a model's results in the study, the origin of a run that has left it, or a video that is the newer file.
  */
-function addGivenVideos(runs: readonly Run[], { results, files }: Scan): boolean {
+function addGivenVideos(runs: readonly PoseRun[], { results, files }: Scan): boolean {
   if (results.some(({ job }) => job !== undefined && !isTrackerOnly(job))) return false;
   const foreign = new Set(files.filter(({ origin }) => !origin).map(({ sha256 }) => sha256));
   const open = runs.filter(({ scope, video }) => scope === "video" && video === undefined);

@@ -3,37 +3,37 @@
 import { provenancePathOf } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, recordingName } from "./file_names.ts";
 import { inputOf, videoOf } from "./job_record.ts";
-import type { Ledger, TrackedVideo } from "./ledger.ts";
-import { groupRuns, type PlacedVideo, type RunGroup, videoFinder } from "./recordings.ts";
-import { placeFiles, recordedPaths, type Run } from "./runs.ts";
+import type { StudyLedger, TrackedVideo } from "./ledger.ts";
+import { groupRuns, type LocatedVideo, type RunGroup, videoFinder } from "./recordings.ts";
+import { placeFiles, recordedPaths, type PoseRun } from "./runs.ts";
 import { isInside, type Missing, otherStudiesIn, type Scan, type Unreadable } from "./scan.ts";
-import { type Evidence, judge, type Verdict, type Version, versionsOf } from "./verdict.ts";
+import { type Evidence, judge, type FileVerdict, type Version, versionsOf } from "./verdict.ts";
 
-export interface Recording extends RunGroup {
+export interface StudyRecording extends RunGroup {
   readonly files: readonly Version[];
-  readonly verdict: Verdict;
+  readonly verdict: FileVerdict;
 }
 
 /** A run that gets no table. It is `unlinked` if nothing shows which video it is of. */
-export interface Outlier extends Recording {
-  readonly run: Run;
+export interface Outlier extends StudyRecording {
+  readonly run: PoseRun;
   readonly reason: "unlinked" | "partial" | "selected_frames" | "several_videos" | "other_study";
   /** Whether `--use` may confirm its `video`, which is only the one that its files name. */
   readonly mayConfirm: boolean;
 }
 
-export interface Study {
+export interface DecidedStudy {
   readonly scan: Scan;
-  readonly ledger: Ledger;
-  readonly recordings: readonly Recording[];
+  readonly ledger: StudyLedger;
+  readonly recordings: readonly StudyRecording[];
   readonly outliers: readonly Outlier[];
   /** What cannot be read, could decide a table, and has not been dropped. */
   readonly faults: readonly Unreadable[];
   /** Judges one of a recording's runs as if the others did not exist. */
-  judgeAlone(recording: Recording, run: Run): Recording;
+  judgeAlone(recording: StudyRecording, run: PoseRun): StudyRecording;
 }
 
-export function decideStudy(scan: Scan, ledger: Ledger): Study {
+export function decideStudy(scan: Scan, ledger: StudyLedger): DecidedStudy {
   const { paths, home } = scan;
   const runs = placeFiles(scan, ledger);
   const faults = scan.unreadable.filter((fault) =>
@@ -45,7 +45,7 @@ export function decideStudy(scan: Scan, ledger: Ledger): Study {
     droppedFolders: ledger.dropped_folders.map((folder) => paths.resolve(home, folder)),
     seen: Map.groupBy(scan.seen, ({ superseded }) => superseded),
   };
-  const judged = (group: RunGroup): Recording => {
+  const judged = (group: RunGroup): StudyRecording => {
     const files = versionsOf(group, evidence);
     const fault = faults.find((one) => mayChange(one, group, scan));
     const verdict = fault ? { type: "unreadable", fault } as const : judge(group, files, evidence);
@@ -54,7 +54,7 @@ export function decideStudy(scan: Scan, ledger: Ledger): Study {
   const find = videoFinder(scan);
   const hasVideos = runs.some(({ scope, video }) => scope === "video" && video?.fingerprint);
   const byInput = Map.groupBy(runs, (run) => inputOf(run.job)?.sha256 ?? run);
-  const videos = new Map<Run, TrackedVideo>();
+  const videos = new Map<PoseRun, TrackedVideo>();
   const outliers: Outlier[] = [];
   for (const run of runs) {
     const named = namedVideo(run, scan, find);
@@ -87,10 +87,10 @@ export function decideStudy(scan: Scan, ledger: Ledger): Study {
 
 /** Returns the video that a run's job was given, or else the one that SLEAP would open for its files. */
 function namedVideo(
-  run: Run,
+  run: PoseRun,
   { videos }: Scan,
   find: ReturnType<typeof videoFinder>,
-): PlacedVideo {
+): LocatedVideo {
   const { job, video: proven, files } = run;
   const given = proven ?? videoOf(job);
   const path = given?.path ?? files[0]?.videos[0] ?? "";
@@ -101,7 +101,7 @@ function namedVideo(
 }
 
 /** The copies of a review belong to the study that has their predictions. */
-function isOfOtherStudy({ results }: Run, scan: Scan): boolean {
+function isOfOtherStudy({ results }: PoseRun, scan: Scan): boolean {
   if (results.length === 0 || results.some(({ path }) => isInside(scan, path))) return false;
   const others = otherStudiesIn(scan);
   return results.some(({ path }) => others.some((folder) => scan.paths.isWithin(folder, path)));
@@ -122,7 +122,7 @@ export function dropKey(one: Unreadable | Missing, { paths, home }: Scan): strin
   return "id" in one ? `${name} ${one.id}` : name;
 }
 
-export function isDropped(one: Unreadable | Missing, scan: Scan, ledger: Ledger): boolean {
+export function isDropped(one: Unreadable | Missing, scan: Scan, ledger: StudyLedger): boolean {
   const { paths, home } = scan;
   return ledger.dropped_paths.includes(dropKey(one, scan)) ||
     !("id" in one) &&
@@ -134,7 +134,7 @@ export function isDropped(one: Unreadable | Missing, scan: Scan, ledger: Ledger)
 /** Any folder may hold results, except those of models, and a link to videos whose results lie elsewhere. */
 function isArchive(
   { path, isFolder }: Unreadable,
-  { scan, ledger, runs }: { scan: Scan; ledger: Ledger; runs: readonly Run[] },
+  { scan, ledger, runs }: { scan: Scan; ledger: StudyLedger; runs: readonly PoseRun[] },
 ): boolean {
   const { paths, home } = scan;
   const isBelow = (other: string) => paths.isWithin(path, paths.resolve(home, other));

@@ -12,14 +12,14 @@
 
 import { addsPoses, sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { inputOf } from "./job_record.ts";
-import type { Entry } from "./ledger.ts";
+import type { StudyEntry } from "./ledger.ts";
 import type { RunGroup } from "./recordings.ts";
-import { predictionsOf, recordedPaths, type Run } from "./runs.ts";
+import { predictionsOf, recordedPaths, type PoseRun } from "./runs.ts";
 import type { PoseFile, Scan, SeenCorrection, Unreadable } from "./scan.ts";
 
 /** One file of a recording. */
 export interface Version extends PoseFile {
-  readonly run: Run;
+  readonly run: PoseRun;
   /** Whether it is known to differ from the predictions. */
   readonly isCorrected: boolean;
   /** Whether it is where corrections are made, so that it is neither a backup nor a script's output. */
@@ -27,7 +27,7 @@ export interface Version extends PoseFile {
   readonly isAside: boolean;
 }
 
-export type Verdict =
+export type FileVerdict =
   | { readonly type: "counts"; readonly file: Version }
   /** A single version is a question too, if it is unexpected. */
   | { readonly type: "conflict"; readonly versions: readonly Version[] }
@@ -59,7 +59,7 @@ export interface Evidence {
  * run, because the results of different videos may be equal.
  */
 export function asideKeys(
-  { origin, jobId }: Pick<Run, "origin" | "jobId">,
+  { origin, jobId }: Pick<PoseRun, "origin" | "jobId">,
   { poses, sha256 }: Pick<PoseFile, "poses" | "sha256">,
 ): string[] {
   return [...new Set([poses, sha256])].map((digest) => `${origin ?? jobId ?? ""} ${digest}`);
@@ -103,7 +103,7 @@ export function versionsOf({ runs, last }: RunGroup, evidence: Evidence): Versio
   return versions.sort((one, other) => rankOf(one) - rankOf(other));
 }
 
-export function judge(group: RunGroup, versions: readonly Version[], evidence: Evidence): Verdict {
+export function judge(group: RunGroup, versions: readonly Version[], evidence: Evidence): FileVerdict {
   const offered = versions.filter(({ isAside }) => !isAside);
   const live = withoutSuperseded(offered);
   const file = live.find(({ isExpected }) => isExpected);
@@ -117,7 +117,7 @@ export function judge(group: RunGroup, versions: readonly Version[], evidence: E
   return loss ? { type: "lost", ...loss, left: file } : { type: "counts", file };
 }
 
-function conflictOf(versions: readonly Version[]): Verdict {
+function conflictOf(versions: readonly Version[]): FileVerdict {
   const byPoses = Map.groupBy(versions, ({ poses }) => poses);
   const different = [...byPoses.values()].flatMap((equal) => {
     const expected = equal.filter(({ isExpected }) => isExpected);
@@ -138,7 +138,7 @@ export function withoutSuperseded(versions: readonly Version[]): readonly Versio
   return left;
 }
 
-function wasReplaced({ results }: Run): boolean {
+function wasReplaced({ results }: PoseRun): boolean {
   return results.some(({ state }) => state === "replaced") &&
     !results.some(({ state }) => state === "current");
 }
@@ -183,7 +183,7 @@ export function copiedFrom({ run, path, poses }: Version): string | undefined {
 
 /** Returns whether a file has the poses of an earlier one, of which only the bytes may be known. */
 export function hasPosesOf(
-  earlier: Pick<Entry, "poses" | "sha256">,
+  earlier: Pick<StudyEntry, "poses" | "sha256">,
   { poses, sha256, run: { untouched } }: Pick<Version, "poses" | "sha256" | "run">,
 ): boolean {
   return poses === earlier.poses || sha256 === earlier.sha256 ||

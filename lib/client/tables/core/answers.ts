@@ -2,10 +2,10 @@
 
 import { UsageError } from "../../../base/usage_error.ts";
 import { isPoseFile } from "../../study/core/file_names.ts";
-import type { KnownRun, Ledger } from "../../study/core/ledger.ts";
-import type { Run } from "../../study/core/runs.ts";
+import type { KnownRun, StudyLedger } from "../../study/core/ledger.ts";
+import type { PoseRun } from "../../study/core/runs.ts";
 import { isInside, type Unreadable } from "../../study/core/scan.ts";
-import { decideStudy, dropKey, type Recording, type Study } from "../../study/core/study.ts";
+import { decideStudy, dropKey, type StudyRecording, type DecidedStudy } from "../../study/core/study.ts";
 import {
   asideKeys,
   copiedFrom,
@@ -13,7 +13,7 @@ import {
   withoutSuperseded,
 } from "../../study/core/verdict.ts";
 import { missingCopies, missingPaths, straysOf } from "./open_questions.ts";
-import { listRows, type Row, withHeldNames } from "./table_rows.ts";
+import { listRows, type RecordingRow, withHeldNames } from "./table_rows.ts";
 import type { UntrackedVideo } from "./untracked_videos.ts";
 
 /** Why a value of `--use` cannot be accepted. */
@@ -25,11 +25,11 @@ export type RefusedChoice =
 
 export type Choices =
   /** `overruled` has the files whose corrections no longer count. */
-  | { readonly type: "chosen"; readonly study: Study; readonly overruled: readonly string[] }
+  | { readonly type: "chosen"; readonly study: DecidedStudy; readonly overruled: readonly string[] }
   | RefusedChoice;
 
 /** Returns a copy of the ledger that also knows every run of the study, whatever becomes of its records. */
-export function ledgerWithRuns({ ledger, scan, recordings, outliers }: Study): Ledger {
+export function ledgerWithRuns({ ledger, scan, recordings, outliers }: DecidedStudy): StudyLedger {
   const next = structuredClone(ledger);
   const results = outliers.map(({ run }) => run)
     .filter((run) => run.results.some(({ path }) => isInside(scan, path)));
@@ -37,7 +37,7 @@ export function ledgerWithRuns({ ledger, scan, recordings, outliers }: Study): L
   return next;
 }
 
-function remember(ledger: Ledger, run: Run): KnownRun {
+function remember(ledger: StudyLedger, run: PoseRun): KnownRun {
   const { key, jobId: job, origin, scope, video } = run;
   const digests = { untouched: [...run.untouched].sort(), sample: [...run.sample] };
   return ledger.runs[key] = { ...ledger.runs[key], job, origin, scope, video, ...digests };
@@ -51,10 +51,10 @@ function remember(ledger: Ledger, run: Run): KnownRun {
  *
  * @param use Absolute paths.
  */
-export function withChoices(before: Study, use: readonly string[]): Choices {
+export function withChoices(before: DecidedStudy, use: readonly string[]): Choices {
   const { scan } = before;
   const { paths, home } = scan;
-  const filesIn = (path: string, { files }: Pick<Recording, "files">) =>
+  const filesIn = (path: string, { files }: Pick<StudyRecording, "files">) =>
     files.filter((file) => paths.isWithin(path, file.path));
   const confirming = ledgerWithRuns(before);
   const asked = listRows(before, []).rows;
@@ -113,7 +113,7 @@ export function withChoices(before: Study, use: readonly string[]): Choices {
 }
 
 /** The predictions in a folder stand for their corrections too, wherever those are. */
-function meantIn(named: readonly Version[], { files, verdict }: Recording): Version | undefined {
+function meantIn(named: readonly Version[], { files, verdict }: StudyRecording): Version | undefined {
   const runs = new Set(named.map(({ run }) => run));
   const family = files.filter((one) => named.includes(one) || one.isExpected && runs.has(one.run));
   const edited = named.filter((one) => !copiedFrom(one));
@@ -125,7 +125,7 @@ function meantIn(named: readonly Version[], { files, verdict }: Recording): Vers
   return isRival ? file : undefined;
 }
 
-function setAside(ledger: Ledger, losers: readonly Version[], winners: readonly Version[] = []) {
+function setAside(ledger: StudyLedger, losers: readonly Version[], winners: readonly Version[] = []) {
   const keysOf = (files: readonly Version[]) =>
     new Set(files.flatMap((file) => asideKeys(file.run, file)));
   // Only the bytes of unchanged predictions may have been read, but an earlier choice names their poses.
@@ -135,13 +135,13 @@ function setAside(ledger: Ledger, losers: readonly Version[], winners: readonly 
   ledger.aside = [...aside.difference(keysOf([...winners, ...equals]))];
 }
 
-function giveUpSource(ledger: Ledger, { last }: Recording): void {
+function giveUpSource(ledger: StudyLedger, { last }: StudyRecording): void {
   const entry = last && ledger.recordings[last.name];
   if (entry !== undefined) entry.is_overruled = true;
 }
 
 /** A decision about a recording is also one against its copies that have gone. */
-function dropCopies(ledger: Ledger, { scan }: Study, row: Pick<Row, "recording">): void {
+function dropCopies(ledger: StudyLedger, { scan }: DecidedStudy, row: Pick<RecordingRow, "recording">): void {
   ledger.dropped_paths.push(...missingCopies(row).map((copy) => dropKey(copy, scan)));
 }
 
@@ -154,13 +154,13 @@ function isNamedBy(typed: string, name: string): boolean {
 }
 
 /** A recording that has a sound file is part of the study until that file is moved out. */
-export function mayBeDropped({ recording, problem }: Row): boolean {
+export function mayBeDropped({ recording, problem }: RecordingRow): boolean {
   return problem !== undefined && problem.type !== "unreadable" &&
     !recording?.files.some(({ isExpected, isAside }) => isExpected && !isAside);
 }
 
 /** Returns the folders without videos and jobs' results, which can be dropped with their later files. */
-export function isDroppableFolder({ scan, recordings }: Study): (folder: string) => boolean {
+export function isDroppableFolder({ scan, recordings }: DecidedStudy): (folder: string) => boolean {
   const expected = recordings.flatMap(({ files }) => files.filter(({ isExpected }) => isExpected));
   const used = [...scan.videos.keys(), ...[...scan.results, ...expected].map(({ path }) => path)];
   return (folder) =>
@@ -174,10 +174,10 @@ export function isDroppableFolder({ scan, recordings }: Study): (folder: string)
  * @throws {UsageError} If one names nothing that can be dropped.
  */
 export function withDrops(
-  study: Study,
+  study: DecidedStudy,
   untracked: readonly UntrackedVideo[],
   typed: readonly string[],
-): Study {
+): DecidedStudy {
   const { scan, recordings } = study;
   const { paths, home } = scan;
   const ledger = ledgerWithRuns(study);
@@ -217,7 +217,7 @@ export function withDrops(
   return decideStudy(scan, ledger);
 }
 
-function dropRow(ledger: Ledger, study: Study, row: Row): void {
+function dropRow(ledger: StudyLedger, study: DecidedStudy, row: RecordingRow): void {
   const { name, video: { fingerprint }, recording, last, problem } = row;
   const job = problem && "job" in problem ? problem.job : undefined;
   ledger.dropped_videos[name] = { fingerprint, job };

@@ -2,7 +2,7 @@
 
 import type { ReadResult } from "../../../base/read_result.ts";
 import { combinedFrom, type CombinedPart } from "../../study/core/combined_parts.ts";
-import type { Entry, Ledger } from "../../study/core/ledger.ts";
+import type { StudyEntry, StudyLedger } from "../../study/core/ledger.ts";
 
 export type CombinedStep =
   | { readonly type: "none" | "current" }
@@ -24,10 +24,10 @@ export type CombinedStep =
  * @param found The digest of the file at its path.
  */
 export function withCombinedWish(
-  ledger: Ledger,
+  ledger: StudyLedger,
   found: ReadResult<string>,
   isAsked: boolean,
-): Ledger {
+): StudyLedger {
   let { combined, vanished_combined: vanished } = ledger;
   if (found.state === "absent" && combined?.sha256.length) {
     vanished = combined.sha256;
@@ -41,14 +41,14 @@ export function withCombinedWish(
 }
 
 /** Returns where `time_s` comes from: the video's timestamps, or the frame number and an even rate. */
-export function timeSourceOf({ clock, facts }: Entry): "video" | "assumed" | null {
+export function timeSourceOf({ clock, facts }: StudyEntry): "video" | "assumed" | null {
   if (clock) return "video";
   return facts?.fps ? "assumed" : null;
 }
 
 /** @param names Those of all recordings. Absent if the study has a problem. */
 export function planCombined(
-  ledger: Ledger,
+  ledger: StudyLedger,
   found: ReadResult<string>,
   { names, digestOf }: {
     readonly names: readonly string[] | undefined;

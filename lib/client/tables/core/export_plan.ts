@@ -19,14 +19,14 @@ import {
   type TableFormat,
 } from "../../../sleap/runner/prediction_export.ts";
 import { tableName, TABLES_FOLDER } from "../../study/core/file_names.ts";
-import type { Entry, Ledger, TableRecord } from "../../study/core/ledger.ts";
+import type { StudyEntry, StudyLedger, TableRecord } from "../../study/core/ledger.ts";
 import type { Unreadable } from "../../study/core/scan.ts";
-import { dropKey, type Study } from "../../study/core/study.ts";
+import { dropKey, type DecidedStudy } from "../../study/core/study.ts";
 import { hasPosesOf, isOverwritten } from "../../study/core/verdict.ts";
 import { missingPaths } from "./open_questions.ts";
 import { sortedByName } from "./table_names.ts";
 import type { TableProblem } from "./table_problem.ts";
-import { isReady, type ReadyRow, type Row, withHeldNames } from "./table_rows.ts";
+import { isReady, type ReadyRow, type RecordingRow, withHeldNames } from "./table_rows.ts";
 
 /** A table, and the file that has its content. That may be the table itself. */
 export interface TableSource {
@@ -56,10 +56,10 @@ export interface Supply {
 export interface Stock {
   /** By their paths in that folder: all that the ledger lists, and all that a recording wants. */
   readonly occupants: ReadonlyMap<string, Occupant>;
-  readonly supplies: ReadonlyMap<Row, Supply>;
+  readonly supplies: ReadonlyMap<RecordingRow, Supply>;
 }
 
-export interface PlannedRow extends Row {
+export interface PlannedRow extends RecordingRow {
   /** Its tables after the plan, by their paths in their folder. Empty if it is held. */
   readonly tables: ReadonlyMap<string, TableSource>;
   readonly isHeld: boolean;
@@ -79,9 +79,9 @@ export interface ExportPlan {
   /** In the order of their names. */
   readonly rows: readonly PlannedRow[];
   /** The ledger once the plan has been carried out. */
-  readonly ledger: Ledger;
+  readonly ledger: StudyLedger;
   /** The ledger meanwhile. It recognizes the old tables and the new ones. */
-  readonly interim: Ledger;
+  readonly interim: StudyLedger;
   readonly placements: readonly TablePlacement[];
   /** The tables that leave their folder before the placements, because they cannot be made again. */
   readonly retirements: readonly string[];
@@ -93,7 +93,7 @@ export interface ExportPlan {
 
 const NONE: Occupant = { type: "none" };
 
-export function planExport(study: Study, listed: readonly Row[], stock: Stock): ExportPlan {
+export function planExport(study: DecidedStudy, listed: readonly RecordingRow[], stock: Stock): ExportPlan {
   const { ledger: old, scan } = study;
   const pathOf = (table: string) => scan.paths.join(scan.home, TABLES_FOLDER, table);
   const occupantOf = (table: string) => stock.occupants.get(table) ?? NONE;
@@ -123,7 +123,7 @@ export function planExport(study: Study, listed: readonly Row[], stock: Stock): 
     untouched.add(table);
   }
   const retirements = lastCopiesAmong(outgoing, rows, study);
-  const kept = (all: Ledger["arriving"] = {}) =>
+  const kept = (all: StudyLedger["arriving"] = {}) =>
     Object.entries(all).filter(([table]) => untouched.has(table));
   const records = [...tables].map(([table, { record }]) => [table, record]);
   const arriving = Object.fromEntries(placements.map(({ table, record }) => [table, record]));
@@ -154,9 +154,9 @@ export function planExport(study: Study, listed: readonly Row[], stock: Stock): 
 }
 
 function withTables(
-  row: Row,
+  row: RecordingRow,
   { occupants, supplies }: Stock,
-  { study, pathOf }: { readonly study: Study; readonly pathOf: (table: string) => string },
+  { study, pathOf }: { readonly study: DecidedStudy; readonly pathOf: (table: string) => string },
 ): PlannedRow {
   const held = { ...row, tables: new Map(), isHeld: true, toWrite: [], forWorker: [] };
   const supply = supplies.get(row);
@@ -201,7 +201,7 @@ function withTables(
 function lastCopiesAmong(
   outgoing: ReadonlyMap<string, TableRecord>,
   rows: readonly PlannedRow[],
-  { scan }: Study,
+  { scan }: DecidedStudy,
 ): string[] {
   const digests = new Set(scan.files.map(({ sha256 }) => sha256));
   const owners = new Map(
@@ -218,13 +218,13 @@ function lastCopiesAmong(
   });
 }
 
-function entryOf(row: PlannedRow, study: Study): [string, Entry][] {
+function entryOf(row: PlannedRow, study: DecidedStudy): [string, StudyEntry][] {
   const { name, last, isHeld } = row;
   if (!isHeld && isReady(row)) return [[name, newEntry(row, study)]];
   return last ? [[name, last.entry]] : [];
 }
 
-function newEntry({ video, file, last, label }: ReadyRow, { scan }: Study): Entry {
+function newEntry({ video, file, last, label }: ReadyRow, { scan }: DecidedStudy): StudyEntry {
   const old = last?.entry.fingerprint === video.fingerprint ? last?.entry : undefined;
   return {
     video: video.path,

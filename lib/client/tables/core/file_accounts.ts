@@ -4,9 +4,9 @@ import { videoPattern } from "../../../base/video_type.ts";
 import { isRenderedVideo } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, isVideoName } from "../../study/core/file_names.ts";
 import { isInside } from "../../study/core/scan.ts";
-import { isDropped, type Study } from "../../study/core/study.ts";
+import { isDropped, type DecidedStudy } from "../../study/core/study.ts";
 import { missingPaths, type OpenQuestions } from "./open_questions.ts";
-import type { Row } from "./table_rows.ts";
+import type { RecordingRow } from "./table_rows.ts";
 
 /** What an export has made of one video or pose file, or of a folder that it has not entered. */
 export interface StudyFile {
@@ -56,10 +56,10 @@ const READABLE_VIDEO = videoPattern("readable");
 
 /** Returns the accounts in the order of their paths. */
 export function accountForFiles(
-  study: Study,
+  study: DecidedStudy,
   { rows, dropped, questions }: {
-    readonly rows: readonly Row[];
-    readonly dropped: readonly Row[];
+    readonly rows: readonly RecordingRow[];
+    readonly dropped: readonly RecordingRow[];
     readonly questions: OpenQuestions;
   },
 ): StudyFile[] {
@@ -122,7 +122,7 @@ function stateFor(reason: Reason): StudyFile["state"] {
 }
 
 /** Returns a function that accounts for a file which belongs to no recording. */
-function reasonsForOthers({ scan, recordings }: Study): (path: string, name: string) => Reason {
+function reasonsForOthers({ scan, recordings }: DecidedStudy): (path: string, name: string) => Reason {
   const { paths: { dirname }, labelledVideos } = scan;
   const withoutExtension = (path: string) => path.replace(/\.\w+$/, "");
   const tracked = recordings.flatMap(({ video }) => video.place ?? []);

@@ -8,9 +8,9 @@ import {
   type Scan,
   type Unreadable,
 } from "../../study/core/scan.ts";
-import { isDropped, type Outlier, type Study } from "../../study/core/study.ts";
+import { isDropped, type Outlier, type DecidedStudy } from "../../study/core/study.ts";
 import type { Version } from "../../study/core/verdict.ts";
-import type { Row } from "./table_rows.ts";
+import type { RecordingRow } from "./table_rows.ts";
 
 /** A file whose poses are in no table, and belong to no recording. */
 export interface Stray {
@@ -25,7 +25,7 @@ export interface OpenQuestions {
   readonly faults: readonly Unreadable[];
 }
 
-export function openQuestions(study: Study, rows: readonly Row[]): OpenQuestions {
+export function openQuestions(study: DecidedStudy, rows: readonly RecordingRow[]): OpenQuestions {
   const { scan, ledger, faults } = study;
   const missing = missingPaths(study, rows).filter((one) => !isDropped(one, scan, ledger));
   return { strays: straysOf(study).filter(({ file }) => !file.isAside), missing, faults };
@@ -36,7 +36,7 @@ export function hasOpenQuestions({ strays, missing, faults }: OpenQuestions): bo
 }
 
 /** Includes those that the user has dropped. */
-export function straysOf({ scan, recordings, outliers }: Study): Stray[] {
+export function straysOf({ scan, recordings, outliers }: DecidedStudy): Stray[] {
   const { dirname } = scan.paths;
   const results = [...recordings, ...outliers.filter(({ reason }) => reason === "unlinked")]
     .flatMap(({ files }) => files.filter(({ isAside }) => !isAside));
@@ -67,11 +67,11 @@ function isLinked({ folder, record }: RecordedCopy, { paths, folderRecords }: Sc
 }
 
 /** Includes those that the user has dropped. */
-export function missingPaths({ scan }: Study, rows: readonly Row[]): Missing[] {
+export function missingPaths({ scan }: DecidedStudy, rows: readonly RecordingRow[]): Missing[] {
   return [...scan.missingFolders, ...rows.flatMap(missingCopies)];
 }
 
-export function missingCopies({ recording }: Pick<Row, "recording">): Missing[] {
+export function missingCopies({ recording }: Pick<RecordingRow, "recording">): Missing[] {
   if (recording === undefined || recording.verdict.type === "unreadable") return [];
   const { runs, files } = recording;
   // A record without a base is of a file that the user has only chosen.

@@ -1,10 +1,10 @@
 /** Lists every recording that a study has or should have, with its name and what keeps it from a table. */
 
 import { spellingKey } from "../../study/core/file_names.ts";
-import type { Ledger } from "../../study/core/ledger.ts";
-import type { NamedEntry, PlacedVideo } from "../../study/core/recordings.ts";
+import type { StudyLedger } from "../../study/core/ledger.ts";
+import type { NamedEntry, LocatedVideo } from "../../study/core/recordings.ts";
 import { predictionsOf } from "../../study/core/runs.ts";
-import type { Recording, Study } from "../../study/core/study.ts";
+import type { StudyRecording, DecidedStudy } from "../../study/core/study.ts";
 import type { Version } from "../../study/core/verdict.ts";
 import {
   fitsFileName,
@@ -21,11 +21,11 @@ import type { UntrackedVideo } from "./untracked_videos.ts";
 const REPLACED = "replaced";
 
 /** One row of the index. */
-export interface Row {
+export interface RecordingRow {
   readonly name: string;
-  readonly video: PlacedVideo;
+  readonly video: LocatedVideo;
   /** Absent if it has no records here. */
-  readonly recording?: Recording | undefined;
+  readonly recording?: StudyRecording | undefined;
   readonly last?: NamedEntry | undefined;
   readonly label?: string | undefined;
   /** The file that counts. Without one, it has a problem. */
@@ -34,22 +34,22 @@ export interface Row {
 }
 
 /** A recording with a file that counts. */
-export interface ReadyRow extends Row {
-  readonly recording: Recording;
+export interface ReadyRow extends RecordingRow {
+  readonly recording: StudyRecording;
   readonly file: Version;
 }
 
-export function isReady<One extends Row>(row: One): row is One & ReadyRow {
+export function isReady<One extends RecordingRow>(row: One): row is One & ReadyRow {
   return row.file !== undefined && row.recording !== undefined;
 }
 
-type UnnamedRow = Omit<Row, "name"> & { readonly naming: NamedVideo };
+type UnnamedRow = Omit<RecordingRow, "name"> & { readonly naming: NamedVideo };
 
 /** Includes the recordings that have vanished since the last export. */
 export function listRows(
-  study: Study,
+  study: DecidedStudy,
   untracked: readonly UntrackedVideo[],
-): { rows: Row[]; dropped: Row[] } {
+): { rows: RecordingRow[]; dropped: RecordingRow[] } {
   const { ledger, recordings, scan: { paths, home }, faults } = study;
   const namer = new Namer(study);
   const matched = new Set(recordings.map(({ last }) => last?.name));
@@ -70,7 +70,7 @@ export function listRows(
   const isGone = isGivenUp(ledger);
   const kept = all.filter((row) => !isGone(row));
   const names = nameRecordings(kept.map(({ naming }) => naming));
-  const rows: Row[] = kept.map((row, at) => ({ ...row, name: names[at] ?? "" }));
+  const rows: RecordingRow[] = kept.map((row, at) => ({ ...row, name: names[at] ?? "" }));
   for (const last of vanished) {
     const { video, fingerprint, source, sha256, corrected: isCorrected } = last.entry;
     const path = paths.resolve(home, source);
@@ -92,7 +92,7 @@ function usualName({ naming }: UnnamedRow): string {
 }
 
 /** A dropped recording is part of the study again once it gets a file, or is submitted anew. */
-function isGivenUp({ dropped_videos }: Ledger): (row: UnnamedRow) => boolean {
+function isGivenUp({ dropped_videos }: StudyLedger): (row: UnnamedRow) => boolean {
   const byContent = new Map(Object.values(dropped_videos).map((one) => [one.fingerprint, one]));
   const jobs = new Set(Object.values(dropped_videos).map(({ job }) => job));
   return (row) => {
@@ -113,12 +113,12 @@ function isGivenUp({ dropped_videos }: Ledger): (row: UnnamedRow) => boolean {
 
 /** Names each recording after its video, and notices another video that has taken that name. */
 class Namer {
-  readonly #study: Study;
+  readonly #study: DecidedStudy;
   /** The videos that a reader would take for those of a table with this name. */
   readonly #videosNamed = new Map<string, string[]>();
   readonly #tracked: ReadonlySet<string | undefined>;
 
-  constructor(study: Study) {
+  constructor(study: DecidedStudy) {
     this.#study = study;
     this.#tracked = new Set(study.recordings.map(({ video }) => video.place));
     for (const path of study.scan.videos.keys()) {
@@ -134,7 +134,7 @@ class Namer {
     return { path: isInStudy ? paths.recordedPath(home, path) : path, isInStudy, label };
   }
 
-  rowOf(recording: Recording): UnnamedRow {
+  rowOf(recording: StudyRecording): UnnamedRow {
     const { video, last, verdict, files, sharesVideo } = recording;
     // An existing table keeps its name.
     const label = last ? last.entry.label : labelFor(sharesVideo ? files[0]?.parts ?? [] : []);
@@ -162,7 +162,7 @@ class Namer {
   }
 
   /** A table keeps its name while its video is away or archived, and follows one that was renamed. */
-  #keptName({ video: { place }, last, runs }: Recording, own: NamedVideo): string | undefined {
+  #keptName({ video: { place }, last, runs }: StudyRecording, own: NamedVideo): string | undefined {
     if (last === undefined || place === undefined || fitsPath(last.name, own)) return last?.name;
     const { paths } = this.#study.scan;
     const hasMovedWithResults = own.isInStudy &&
@@ -177,7 +177,7 @@ class Namer {
   }
 
   /** A camera's card reuses its names, and a conversion has another extension, so neither counts. */
-  #isOtherVideo(path: string, { path: tracked, place, fingerprint }: PlacedVideo): boolean {
+  #isOtherVideo(path: string, { path: tracked, place, fingerprint }: LocatedVideo): boolean {
     const { paths, home, videos } = this.#study.scan;
     const extensionOf = (one: string) => one.slice(one.lastIndexOf("."));
     const content = videos.get(path);
@@ -190,7 +190,7 @@ class Namer {
  * Gives each row that cannot get its tables its earlier name, because those tables stay. Any row that
  * wants such a name has to wait too.
  */
-export function withHeldNames<One extends Row>(
+export function withHeldNames<One extends RecordingRow>(
   rows: readonly One[],
   isHeld: (row: One) => boolean,
 ): (One & { readonly isHeld: boolean })[] {

@@ -9,8 +9,8 @@ import { foreignPathOf, nameOf, sharedTail } from "../../../sleap/runner/foreign
 import type { LocalState } from "../../local/core/local_state.ts";
 import { isPoseFile } from "../../study/core/file_names.ts";
 import { inputOf, type StudyJob } from "../../study/core/job_record.ts";
-import type { PlacedVideo } from "../../study/core/recordings.ts";
-import type { Recording, Study } from "../../study/core/study.ts";
+import type { LocatedVideo } from "../../study/core/recordings.ts";
+import type { StudyRecording, DecidedStudy } from "../../study/core/study.ts";
 
 /** A video that this computer has submitted, and whose task has no results in the study. */
 export interface SubmittedVideo {
@@ -29,7 +29,7 @@ export interface SubmittedVideo {
 
 /** A video without predictions. */
 export interface UntrackedVideo {
-  readonly video: PlacedVideo;
+  readonly video: LocatedVideo;
   readonly kind: "failed" | "unfinished" | "stopped" | "undelivered";
   /** The job that was to track it, if it was submitted from this computer. */
   readonly job: string | undefined;
@@ -62,7 +62,7 @@ interface TrackedIndex {
  * @param submitted The latest first.
  */
 export function findUntrackedVideos(
-  study: Study,
+  study: DecidedStudy,
   submitted: readonly SubmittedVideo[],
 ): UntrackedVideo[] {
   const stopped = study.outliers.filter(({ reason, run }) => reason === "partial" && run.job);
@@ -107,7 +107,7 @@ function fatesOf(submitted: readonly SubmittedVideo[], index: TrackedIndex): Fat
   return [...fates.values()].flat();
 }
 
-function indexVideos(recordings: readonly Recording[]): TrackedIndex {
+function indexVideos(recordings: readonly StudyRecording[]): TrackedIndex {
   const index: TrackedIndex = {
     identities: new Set(),
     contents: new Set(),
@@ -166,7 +166,7 @@ function absenceOf(
 
 /** @param submitted The videos that this computer's own jobs account for. */
 function amongQualityTables(
-  { scan: { paths, failedVideos }, recordings }: Study,
+  { scan: { paths, failedVideos }, recordings }: DecidedStudy,
   submitted: readonly string[],
 ): UntrackedVideo[] {
   const tracked = recordings.flatMap(videoPathsOf);
@@ -200,7 +200,7 @@ function basesOf(typed: string, paths: readonly string[]): string[][] {
     .map((parts) => parts.slice(0, -tail.length));
 }
 
-function videoPathsOf({ video }: Recording): string[] {
+function videoPathsOf({ video }: StudyRecording): string[] {
   return [video.path, video.place ?? video.path];
 }
 
