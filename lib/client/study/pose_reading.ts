@@ -26,7 +26,9 @@ export interface ReadingOptions {
   readonly assumed?: Set<string> | undefined;
 }
 
-type Records = Pick<Scan, "home" | "paths" | "results" | "copies" | "seen"> & { ledger: StudyLedger };
+type Records = Pick<Scan, "home" | "paths" | "results" | "copies" | "seen"> & {
+  ledger: StudyLedger;
+};
 
 /** The pose files of a study. */
 export interface PoseFiles {

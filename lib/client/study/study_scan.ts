@@ -18,9 +18,9 @@ import {
 } from "./compat/old_records.ts";
 import { FOLDER_RECORD, isPoseFile, recordingName } from "./core/file_names.ts";
 import { taskOf, videoOf } from "./core/job_record.ts";
-import { emptyLedger, type StudyLedger, ledgerSchema } from "./core/ledger.ts";
+import { emptyLedger, ledgerSchema, type StudyLedger } from "./core/ledger.ts";
 import type * as found from "./core/scan.ts";
-import { decideStudy, type DecidedStudy } from "./core/study.ts";
+import { type DecidedStudy, decideStudy } from "./core/study.ts";
 import type { FolderRecord } from "./core/study_records.ts";
 import { copiesListedIn, replacedIn, resultsIn } from "./folder_records.ts";
 import { LOCAL_PATHS } from "./local_paths.ts";

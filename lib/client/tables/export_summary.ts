@@ -4,7 +4,11 @@ import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { COMBINED_NAME, INDEX_NAME, TABLES_FOLDER } from "../study/core/file_names.ts";
-import { jobResultOf, type RecordingState, recordingViewOf } from "../study/core/recording_state.ts";
+import {
+  jobResultOf,
+  type RecordingState,
+  recordingViewOf,
+} from "../study/core/recording_state.ts";
 import type { DecidedStudy } from "../study/core/study.ts";
 import { judgeExports, judgeTables } from "../study/saved_exports.ts";
 import { StudyDisk } from "../study/study_disk.ts";

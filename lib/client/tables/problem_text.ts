@@ -192,7 +192,11 @@ async function recordingLines(
 }
 
 /** Returns whole sentences, which do not name the recording. A conflict needs several lines. */
-function problemText(problem: TableProblem, { scan }: DecidedStudy, edited: string): string | undefined {
+function problemText(
+  problem: TableProblem,
+  { scan }: DecidedStudy,
+  edited: string,
+): string | undefined {
   const command = exportCommand(scan.home);
   switch (problem.type) {
     case "conflict":

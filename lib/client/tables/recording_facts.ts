@@ -15,9 +15,9 @@ import { isQualityFile, isWarningsFile, QUALITY_NAME } from "../../sleap/runner/
 import { someNames } from "../../text/name_list.ts";
 import { TABLES_WORK } from "../study/core/file_names.ts";
 import { inputOf, type StudyJob } from "../study/core/job_record.ts";
-import type { StudyEntry, RecordingFacts } from "../study/core/ledger.ts";
+import type { RecordingFacts, StudyEntry } from "../study/core/ledger.ts";
 import { counts, recordingViewOf } from "../study/core/recording_state.ts";
-import { predictionsOf, type PoseRun } from "../study/core/runs.ts";
+import { type PoseRun, predictionsOf } from "../study/core/runs.ts";
 import { recordedPath } from "../study/local_paths.ts";
 import { judgeExports } from "../study/saved_exports.ts";
 import { ifPresent, type StudyDisk } from "../study/study_disk.ts";

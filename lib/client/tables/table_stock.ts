@@ -29,7 +29,10 @@ interface StockContext {
   readonly sent: ReadonlyMap<string, string | undefined>;
 }
 
-export async function readStock(rows: readonly RecordingRow[], context: StockContext): Promise<Stock> {
+export async function readStock(
+  rows: readonly RecordingRow[],
+  context: StockContext,
+): Promise<Stock> {
   const { ledger } = context.study;
   const ready = rows.filter(isReady);
   const wanted = ready.flatMap(({ name }) => ledger.formats.map((one) => tableName(name, one)));

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { EXPORT_FORMATS } from "../../../sleap/runner/prediction_export.ts";
 import { tableName } from "../core/file_names.ts";
-import { emptyLedger, entrySchema, type StudyLedger, ledgerSchema } from "../core/ledger.ts";
+import { emptyLedger, entrySchema, ledgerSchema, type StudyLedger } from "../core/ledger.ts";
 import { placeFiles } from "../core/runs.ts";
 import type { Scan } from "../core/scan.ts";
 import { dropKey } from "../core/study.ts";

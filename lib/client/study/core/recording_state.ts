@@ -3,8 +3,8 @@
 import type { Proofreading, VideoExport } from "../../../sleap/quality/core/proofreading.ts";
 import { foreignPathOf } from "../../../sleap/runner/foreign_path.ts";
 import { inputOf, type StudyJob } from "./job_record.ts";
-import { predictionsOf, recordedPaths, type PoseRun } from "./runs.ts";
-import type { StudyRecording, DecidedStudy } from "./study.ts";
+import { type PoseRun, predictionsOf, recordedPaths } from "./runs.ts";
+import type { DecidedStudy, StudyRecording } from "./study.ts";
 import type { Version } from "./verdict.ts";
 
 /** The names of one `.slp` file's exports in one folder. */
@@ -63,7 +63,11 @@ export function recordingFinder(
   };
 }
 
-export function recordingViewOf(recording: StudyRecording, run: PoseRun, path?: string): RecordingView {
+export function recordingViewOf(
+  recording: StudyRecording,
+  run: PoseRun,
+  path?: string,
+): RecordingView {
   const isResult = run.results.some((one) => one.path === path && one.state === "current");
   const predictions = isResult ? path : predictionsOf(run);
   return { ...recording, ...stateOf(recording, run), run, provenance: run.job, predictions };
@@ -108,7 +112,9 @@ export function jobResultOf(view: RecordingView, study: DecidedStudy): Recording
   const { verdict, files, runs, run, predictions } = view;
   const isPlain = (verdict.type === "conflict" || verdict.type === "counts") &&
     !files.some(({ isCorrected, isAside }) => isCorrected || isAside);
-  return isPlain && runs.length > 1 ? recordingViewOf(study.judgeAlone(view, run), run, predictions) : view;
+  return isPlain && runs.length > 1
+    ? recordingViewOf(study.judgeAlone(view, run), run, predictions)
+    : view;
 }
 
 /** Returns the version that counts. */

@@ -11,7 +11,7 @@ import { jobOfRunId } from "../../../protocol/job/run.ts";
 import { parentJobId } from "../../../protocol/job/task.ts";
 import { likeness } from "./file_names.ts";
 import type { StudyEntry, StudyLedger, TrackedVideo } from "./ledger.ts";
-import { predictionsOf, type PoseRun } from "./runs.ts";
+import { type PoseRun, predictionsOf } from "./runs.ts";
 import type { Scan } from "./scan.ts";
 
 /** A video, and where it is now if it was found. */

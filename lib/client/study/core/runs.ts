@@ -13,7 +13,7 @@ import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { isPartialPredictions } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, likeness, recordingName } from "./file_names.ts";
 import { inputOf, isTrackerOnly, scopeOf, type StudyJob, videoOf } from "./job_record.ts";
-import type { KnownRun, StudyLedger, RunScope, TrackedVideo } from "./ledger.ts";
+import type { KnownRun, RunScope, StudyLedger, TrackedVideo } from "./ledger.ts";
 import type { PoseFile, RecordedCopy, RecordedResult, Scan } from "./scan.ts";
 
 /** What one run has made of its input, and all that was made of that. */
@@ -164,7 +164,11 @@ function indexRuns<Key>(
  * Chooses among runs that the evidence cannot tell apart, such as those of two empty arenas. Returns
  * `undefined` if runs of different videos are equally likely.
  */
-function likeliest(runs: readonly PoseRun[] | undefined, file: PoseFile, scan: Scan): PoseRun | undefined {
+function likeliest(
+  runs: readonly PoseRun[] | undefined,
+  file: PoseFile,
+  scan: Scan,
+): PoseRun | undefined {
   if (runs === undefined || runs.length < 2) return runs?.[0];
   const { dirname } = scan.paths;
   const scoreOf = (run: PoseRun) => {
@@ -197,7 +201,11 @@ function mayBeEdit(
 }
 
 /** If a trainer writes no origin, only its poses show that a file was saved from another. */
-function addUnrecordedRuns(runs: Map<string, PoseRun>, files: ReadonlySet<PoseFile>, scan: Scan): void {
+function addUnrecordedRuns(
+  runs: Map<string, PoseRun>,
+  files: ReadonlySet<PoseFile>,
+  scan: Scan,
+): void {
   const measured = new Map(scan.results.filter(({ job }) => !job).map((one) => [one.path, one]));
   const results = [...files].filter(({ path }) => measured.has(path));
   for (const file of new Set([...results, ...files])) {

@@ -5,9 +5,9 @@ import { isPoseFile, recordingName } from "./file_names.ts";
 import { inputOf, videoOf } from "./job_record.ts";
 import type { StudyLedger, TrackedVideo } from "./ledger.ts";
 import { groupRuns, type LocatedVideo, type RunGroup, videoFinder } from "./recordings.ts";
-import { placeFiles, recordedPaths, type PoseRun } from "./runs.ts";
+import { placeFiles, type PoseRun, recordedPaths } from "./runs.ts";
 import { isInside, type Missing, otherStudiesIn, type Scan, type Unreadable } from "./scan.ts";
-import { type Evidence, judge, type FileVerdict, type Version, versionsOf } from "./verdict.ts";
+import { type Evidence, type FileVerdict, judge, type Version, versionsOf } from "./verdict.ts";
 
 export interface StudyRecording extends RunGroup {
   readonly files: readonly Version[];

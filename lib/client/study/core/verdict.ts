@@ -14,7 +14,7 @@ import { addsPoses, sharePoses } from "../../../sleap/labels/core/pose_signature
 import { inputOf } from "./job_record.ts";
 import type { StudyEntry } from "./ledger.ts";
 import type { RunGroup } from "./recordings.ts";
-import { predictionsOf, recordedPaths, type PoseRun } from "./runs.ts";
+import { type PoseRun, predictionsOf, recordedPaths } from "./runs.ts";
 import type { PoseFile, Scan, SeenCorrection, Unreadable } from "./scan.ts";
 
 /** One file of a recording. */
@@ -103,7 +103,11 @@ export function versionsOf({ runs, last }: RunGroup, evidence: Evidence): Versio
   return versions.sort((one, other) => rankOf(one) - rankOf(other));
 }
 
-export function judge(group: RunGroup, versions: readonly Version[], evidence: Evidence): FileVerdict {
+export function judge(
+  group: RunGroup,
+  versions: readonly Version[],
+  evidence: Evidence,
+): FileVerdict {
   const offered = versions.filter(({ isAside }) => !isAside);
   const live = withoutSuperseded(offered);
   const file = live.find(({ isExpected }) => isExpected);

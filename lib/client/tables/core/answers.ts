@@ -5,7 +5,12 @@ import { isPoseFile } from "../../study/core/file_names.ts";
 import type { KnownRun, StudyLedger } from "../../study/core/ledger.ts";
 import type { PoseRun } from "../../study/core/runs.ts";
 import { isInside, type Unreadable } from "../../study/core/scan.ts";
-import { decideStudy, dropKey, type StudyRecording, type DecidedStudy } from "../../study/core/study.ts";
+import {
+  type DecidedStudy,
+  decideStudy,
+  dropKey,
+  type StudyRecording,
+} from "../../study/core/study.ts";
 import {
   asideKeys,
   copiedFrom,
@@ -113,7 +118,10 @@ export function withChoices(before: DecidedStudy, use: readonly string[]): Choic
 }
 
 /** The predictions in a folder stand for their corrections too, wherever those are. */
-function meantIn(named: readonly Version[], { files, verdict }: StudyRecording): Version | undefined {
+function meantIn(
+  named: readonly Version[],
+  { files, verdict }: StudyRecording,
+): Version | undefined {
   const runs = new Set(named.map(({ run }) => run));
   const family = files.filter((one) => named.includes(one) || one.isExpected && runs.has(one.run));
   const edited = named.filter((one) => !copiedFrom(one));
@@ -125,7 +133,11 @@ function meantIn(named: readonly Version[], { files, verdict }: StudyRecording):
   return isRival ? file : undefined;
 }
 
-function setAside(ledger: StudyLedger, losers: readonly Version[], winners: readonly Version[] = []) {
+function setAside(
+  ledger: StudyLedger,
+  losers: readonly Version[],
+  winners: readonly Version[] = [],
+) {
   const keysOf = (files: readonly Version[]) =>
     new Set(files.flatMap((file) => asideKeys(file.run, file)));
   // Only the bytes of unchanged predictions may have been read, but an earlier choice names their poses.
@@ -141,7 +153,11 @@ function giveUpSource(ledger: StudyLedger, { last }: StudyRecording): void {
 }
 
 /** A decision about a recording is also one against its copies that have gone. */
-function dropCopies(ledger: StudyLedger, { scan }: DecidedStudy, row: Pick<RecordingRow, "recording">): void {
+function dropCopies(
+  ledger: StudyLedger,
+  { scan }: DecidedStudy,
+  row: Pick<RecordingRow, "recording">,
+): void {
   ledger.dropped_paths.push(...missingCopies(row).map((copy) => dropKey(copy, scan)));
 }
 

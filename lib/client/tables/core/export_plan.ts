@@ -21,7 +21,7 @@ import {
 import { tableName, TABLES_FOLDER } from "../../study/core/file_names.ts";
 import type { StudyEntry, StudyLedger, TableRecord } from "../../study/core/ledger.ts";
 import type { Unreadable } from "../../study/core/scan.ts";
-import { dropKey, type DecidedStudy } from "../../study/core/study.ts";
+import { type DecidedStudy, dropKey } from "../../study/core/study.ts";
 import { hasPosesOf, isOverwritten } from "../../study/core/verdict.ts";
 import { missingPaths } from "./open_questions.ts";
 import { sortedByName } from "./table_names.ts";
@@ -93,7 +93,11 @@ export interface ExportPlan {
 
 const NONE: Occupant = { type: "none" };
 
-export function planExport(study: DecidedStudy, listed: readonly RecordingRow[], stock: Stock): ExportPlan {
+export function planExport(
+  study: DecidedStudy,
+  listed: readonly RecordingRow[],
+  stock: Stock,
+): ExportPlan {
   const { ledger: old, scan } = study;
   const pathOf = (table: string) => scan.paths.join(scan.home, TABLES_FOLDER, table);
   const occupantOf = (table: string) => stock.occupants.get(table) ?? NONE;

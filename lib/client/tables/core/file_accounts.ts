@@ -4,7 +4,7 @@ import { videoPattern } from "../../../base/video_type.ts";
 import { isRenderedVideo } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, isVideoName } from "../../study/core/file_names.ts";
 import { isInside } from "../../study/core/scan.ts";
-import { isDropped, type DecidedStudy } from "../../study/core/study.ts";
+import { type DecidedStudy, isDropped } from "../../study/core/study.ts";
 import { missingPaths, type OpenQuestions } from "./open_questions.ts";
 import type { RecordingRow } from "./table_rows.ts";
 
@@ -122,7 +122,9 @@ function stateFor(reason: Reason): StudyFile["state"] {
 }
 
 /** Returns a function that accounts for a file which belongs to no recording. */
-function reasonsForOthers({ scan, recordings }: DecidedStudy): (path: string, name: string) => Reason {
+function reasonsForOthers(
+  { scan, recordings }: DecidedStudy,
+): (path: string, name: string) => Reason {
   const { paths: { dirname }, labelledVideos } = scan;
   const withoutExtension = (path: string) => path.replace(/\.\w+$/, "");
   const tracked = recordings.flatMap(({ video }) => video.place ?? []);

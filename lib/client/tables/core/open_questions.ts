@@ -8,7 +8,7 @@ import {
   type Scan,
   type Unreadable,
 } from "../../study/core/scan.ts";
-import { isDropped, type Outlier, type DecidedStudy } from "../../study/core/study.ts";
+import { type DecidedStudy, isDropped, type Outlier } from "../../study/core/study.ts";
 import type { Version } from "../../study/core/verdict.ts";
 import type { RecordingRow } from "./table_rows.ts";
 

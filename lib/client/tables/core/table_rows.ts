@@ -2,9 +2,9 @@
 
 import { spellingKey } from "../../study/core/file_names.ts";
 import type { StudyLedger } from "../../study/core/ledger.ts";
-import type { NamedEntry, LocatedVideo } from "../../study/core/recordings.ts";
+import type { LocatedVideo, NamedEntry } from "../../study/core/recordings.ts";
 import { predictionsOf } from "../../study/core/runs.ts";
-import type { StudyRecording, DecidedStudy } from "../../study/core/study.ts";
+import type { DecidedStudy, StudyRecording } from "../../study/core/study.ts";
 import type { Version } from "../../study/core/verdict.ts";
 import {
   fitsFileName,

@@ -10,7 +10,7 @@ import type { LocalState } from "../../local/core/local_state.ts";
 import { isPoseFile } from "../../study/core/file_names.ts";
 import { inputOf, type StudyJob } from "../../study/core/job_record.ts";
 import type { LocatedVideo } from "../../study/core/recordings.ts";
-import type { StudyRecording, DecidedStudy } from "../../study/core/study.ts";
+import type { DecidedStudy, StudyRecording } from "../../study/core/study.ts";
 
 /** A video that this computer has submitted, and whose task has no results in the study. */
 export interface SubmittedVideo {
