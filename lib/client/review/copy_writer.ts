@@ -10,7 +10,7 @@ import { randomName } from "../../os/random_ids.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import type { SuggestedSwap } from "../../sleap/quality/suggested_swaps.ts";
 import { counts, currentOf, type RecordingView } from "../study/core/recording_state.ts";
-import type { CopyRecord } from "../study/core/study_records.ts";
+import { addCopyLink, type CopyRecord } from "../study/core/study_records.ts";
 import type { Version } from "../study/core/verdict.ts";
 import { recordedPath } from "../study/local_paths.ts";
 import { faultOf, ifPresent } from "../study/study_disk.ts";
@@ -110,14 +110,13 @@ export class CopyWriter implements AsyncDisposable {
       for (const [file, record] of this.#records) own.copies[recordedPath(folder, file)] = record;
     });
     for (const source of this.#sources) {
-      const link = recordedPath(source, folder);
-      await changeFolderRecord(known, source, (own) => {
-        own.copy_folders = [...new Set([...own.copy_folders, link])];
-        own.copy_folder_ids = { ...own.copy_folder_ids, [link]: id };
-      }).catch((error: unknown) => {
-        const cause = `Cannot record where the copies are: ${errorMessage(error)}`;
-        this.#warn(`${cause}. Export them from their own folder.`);
-      });
+      const link = { link: recordedPath(source, folder), id, place: folder };
+      await changeFolderRecord(known, source, (own) => addCopyLink(own, link)).catch(
+        (error: unknown) => {
+          const cause = `Cannot record where the copies are: ${errorMessage(error)}`;
+          this.#warn(`${cause}. Export them from their own folder.`);
+        },
+      );
     }
   }
 

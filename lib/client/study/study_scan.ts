@@ -1,6 +1,6 @@
 /** Reads a study into plain data. It decides nothing, and changes no file. */
 
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { z } from "zod";
 import { memoized } from "../../base/memoized.ts";
 import { present, type ReadResult } from "../../base/read_result.ts";
@@ -21,7 +21,7 @@ import { taskOf, videoOf } from "./core/job_record.ts";
 import { emptyLedger, ledgerSchema, type StudyLedger } from "./core/ledger.ts";
 import type * as found from "./core/scan.ts";
 import { type DecidedStudy, decideStudy } from "./core/study.ts";
-import type { FolderRecord } from "./core/study_records.ts";
+import { type CopyLink, copyLinksOf, type FolderRecord } from "./core/study_records.ts";
 import { copiesListedIn, replacedIn, resultsIn } from "./folder_records.ts";
 import { LOCAL_PATHS } from "./local_paths.ts";
 import { type ReadingOptions, readPoseFiles } from "./pose_reading.ts";
@@ -174,19 +174,19 @@ class StudyRecords {
 
   /** A folder of copies is found by its ID, wherever it has been moved within the study. */
   async #followLinks(): Promise<void> {
-    const links = [...this.folderRecords].flatMap(([folder, record]) =>
-      record.copy_folders.map((link) => (
-        { folder, path: resolve(folder, link), id: record.copy_folder_ids?.[link] }
-      ))
-    );
-    for (const link of links) {
-      link.path = await this.#asWalked(link.path);
-      await this.#readFolder(link.path);
+    const links: { folder: string; linked: string; path: string; id: string | undefined }[] = [];
+    for (const [folder, record] of [...this.folderRecords]) {
+      for (const link of copyLinksOf(record)) {
+        const linked = await this.#asWalked(resolve(folder, link.link));
+        links.push({ folder, linked, path: await this.#follow(folder, linked, link), id: link.id });
+      }
     }
     const ids = new Set(this.folderRecords.values().map(({ id }) => id));
     const reached = new Set(links.map(({ path }) => this.folderRecords.get(path)?.id));
     const missing = new Map<string, found.Missing>();
-    for (const { folder, path, id } of links.filter(({ folder }) => this.folders.has(folder))) {
+    for (
+      const { folder, linked, path, id } of links.filter((one) => this.folders.has(one.folder))
+    ) {
       const at = this.unreadable.findIndex((fault) =>
         fault.isFolder ? isWithin(fault.path, path) : fault.path === join(path, FOLDER_RECORD)
       );
@@ -197,9 +197,21 @@ class StudyRecords {
         // A copy in the study cannot stand in for a folder on a disk that may only be unplugged.
         : (isWithin(this.#home, path) ? ids : reached).has(id);
       if (fault) this.unreadable[at] = { ...fault, affects: [...fault.affects ?? [], folder] };
-      else if (!isFound) missing.set(path, { path, id: id ?? "" });
+      else if (!isFound) missing.set(path, { path, linked, id: id ?? "" });
     }
     this.missingFolders.push(...missing.values());
+  }
+
+  /** Reads the folder that a link means: the one that has moved with `folder`, or else that of the review. */
+  async #follow(folder: string, linked: string, { id, place }: CopyLink): Promise<string> {
+    await this.#readFolder(linked);
+    const hasId = (one: string) => this.folderRecords.get(one)?.id === id;
+    const isRenamed = isWithin(this.#home, linked) &&
+      this.copies.some((copy) => hasId(copy.folder) && dirname(copy.record.source) === folder);
+    if (place === undefined || !isAbsolute(place) || hasId(linked) || isRenamed) return linked;
+    const original = await this.#asWalked(place);
+    await this.#readFolder(original);
+    return original;
   }
 
   async #spelled(path: string): Promise<string> {

@@ -11,8 +11,7 @@ import { mixedModelWarning } from "../study/study_warnings.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
 import type { StudyFile } from "./core/file_accounts.ts";
 import { asksForPart } from "./core/frame_coverage.ts";
-import type { RecordingRow } from "./core/table_rows.ts";
-import { recordingNames } from "./problem_text.ts";
+import { recordingNames, type RecordingRow } from "./core/table_rows.ts";
 import { predictionOf, type RecordingModel } from "./recording_model.ts";
 import type { IndexRow } from "./table_index.ts";
 

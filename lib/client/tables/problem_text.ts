@@ -1,26 +1,23 @@
 /** Tells the user why recordings have no table, once for all that have the same reason. */
 
 import { dirname } from "node:path";
-import { memoized } from "../../base/memoized.ts";
-import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
+import { isWithin } from "../../os/platform/paths.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
-import { predictionsOf } from "../study/core/runs.ts";
 import { type Missing, otherStudiesIn, type Unreadable } from "../study/core/scan.ts";
 import type { DecidedStudy } from "../study/core/study.ts";
-import type { Version } from "../study/core/verdict.ts";
-import { recordedPath } from "../study/local_paths.ts";
-import { faultOf, ifPresent, type StudyDisk } from "../study/study_disk.ts";
-import { doubtText, lossText, unreadableText } from "../study/study_warnings.ts";
+import { faultOf, type StudyDisk } from "../study/study_disk.ts";
+import { lossText, unreadableText } from "../study/study_warnings.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
 import { RESUME_ADVICE } from "../view/partial_results.ts";
-import { isDroppableFolder, mayBeDropped, type RefusedChoice } from "./core/answers.ts";
+import { conflictLines, groupConflicts } from "./conflict_text.ts";
+import { mayBeDropped, type RefusedChoice } from "./core/answers.ts";
 import type { OpenQuestions, Stray } from "./core/open_questions.ts";
 import type { TableProblem } from "./core/table_problem.ts";
-import type { RecordingRow } from "./core/table_rows.ts";
+import { recordingNames, type RecordingRow } from "./core/table_rows.ts";
+import { dropCommand, widestDroppable } from "./drop_advice.ts";
 
 /** Reasons and conflicts that are listed. The index has all recordings. */
 const LISTED_MAX = 5;
@@ -115,14 +112,6 @@ function strayLines(strays: readonly Stray[], study: DecidedStudy): string[] {
   ];
 }
 
-/** Returns the widest folders around the files that hold nothing of a recording, or else the files. */
-function widestDroppable(files: readonly string[], study: DecidedStudy): string[] {
-  const isDroppable = memoized(isDroppableFolder(study));
-  return [
-    ...new Set(files.map((file) => ancestorsOf(dirname(file)).findLast(isDroppable) ?? file)),
-  ];
-}
-
 function missingLines(missing: readonly Missing[], study: DecidedStudy): string[] {
   if (missing.length === 0) return [];
   const paths = missing.map(({ path }) => path);
@@ -135,11 +124,6 @@ function missingLines(missing: readonly Missing[], study: DecidedStudy): string[
   ];
 }
 
-function dropCommand({ scan: { home } }: DecidedStudy, paths: readonly string[]): string {
-  const flags = paths.map((path) => `--drop ${shellWord(recordedPath(home, path))}`);
-  return [exportCommand(home), ...flags].join(" ");
-}
-
 /** Names the unknown paths that are no recording's problem. */
 function unreadableLines(faults: readonly Unreadable[], study: DecidedStudy): string[] {
   const lines = faults.slice(0, LISTED_MAX).map(unreadableText);
@@ -148,12 +132,6 @@ function unreadableLines(faults: readonly Unreadable[], study: DecidedStudy): st
   const first = faults.find((fault) => study.faults.includes(fault));
   if (first === undefined) return lines;
   return [...lines, `If it has no results of this study: ${dropCommand(study, [first.path])}`];
-}
-
-/** A recording with several versions. */
-interface Conflict {
-  readonly name: string;
-  readonly versions: readonly Version[];
 }
 
 async function recordingLines(
@@ -169,12 +147,10 @@ async function recordingLines(
   const conflicts = all.flatMap(({ name, problem }) =>
     problem?.type === "conflict" ? { name, versions: problem.versions } : []
   );
-  // A choice between folders settles all recordings of a group.
-  const groups = Map.groupBy(conflicts, (one) => hasSeparateSources(one) ? isInDoubt(one) : one);
   const paragraphs: { size: number; lines: () => Promise<string[]> | string[] }[] = [
-    ...groups.values().map((some) => ({
+    ...groupConflicts(conflicts).map((some) => ({
       size: some.length,
-      lines: () => conflictLines(some, { study, disk }),
+      lines: () => conflictLines(some, study, disk),
     })),
     ...[...Map.groupBy(all, textOf)].flatMap(([text, some]) =>
       text === undefined
@@ -246,109 +222,6 @@ function problemText(
     default:
       return problem satisfies never;
   }
-}
-
-export function recordingNames(recordings: readonly { readonly name: string }[]): string {
-  return someNames(recordings.map(({ name }) => name));
-}
-
-/** Returns the predictions that each competing version comes from, or else the versions themselves. */
-function sourcesOf({ versions }: Conflict): string[] {
-  const sources = versions.map(({ path, run, isExpected }) =>
-    isExpected && predictionsOf(run) || path
-  );
-  return new Set(sources).size === sources.length ? sources : versions.map(({ path }) => path);
-}
-
-function hasSeparateSources(conflict: Conflict): boolean {
-  const folders = sourcesOf(conflict).map((source) => dirname(source));
-  return folders.length > 1 && new Set(folders).size === folders.length;
-}
-
-function isInDoubt({ versions }: Conflict): boolean {
-  return versions.some(({ isExpected }) => !isExpected);
-}
-
-async function conflictLines(
-  conflicts: readonly Conflict[],
-  { study, disk }: Pick<ProblemContext, "study" | "disk">,
-): Promise<string[]> {
-  const command = exportCommand(study.scan.home);
-  const [first] = conflicts;
-  const versions = first?.versions.map(({ path }) => path) ?? [];
-  const [one = "", other] = versions;
-  if (other === undefined) {
-    return [
-      `${first?.name}: ${doubtText(one)} If it should count, run: ${command} ${useFlag(one)}`,
-    ];
-  }
-  const doubtful = conflicts.flatMap(({ versions }) => versions.filter((one) => !one.isExpected))
-    .map(({ path }) => path);
-  const folders = widestDroppable(doubtful, study).filter((path) => !doubtful.includes(path));
-  const dropping = folders.length === 0 ? [] : [
-    `To leave out a folder of backups or a script's copies for good: ${
-      dropCommand(study, folders)
-    }`,
-  ];
-  const difference = await ifPresent(disk.difference(one, other));
-  const where = difference ? framesText(difference) : "";
-  if (conflicts.length === 1) {
-    const subject = versions.length === 2 ? "which differ" : "of which the first two differ";
-    return [
-      `${first?.name} has ${versions.length} versions, ${subject}${where}. Choose one:`,
-      ...versions.map((version) => `  ${command} ${useFlag(version)}`),
-      ...dropping,
-    ];
-  }
-  const corrected = conflicts.filter(({ versions }) => versions.some((file) => file.isCorrected));
-  const note = corrected.length === 0 ? "" : `, and ${corrected.length} of them corrected`;
-  const areOfOneRun = conflicts.some(({ versions: [one, other] }) => one?.run === other?.run);
-  const cause = doubtful.length > 0
-    ? "have a file that may be a correction or a copy"
-    : areOfOneRun
-    ? "were corrected in several files"
-    : `were tracked more than once${note}`;
-  return [
-    `${count(conflicts.length, "recording")} ${cause}: ` +
-    `${recordingNames(conflicts)}. The first differs${where}. Choose the results that count:`,
-    ...choices(conflicts).map((paths) => `  ${command} ${paths.map(useFlag).join(" ")}`),
-    ...dropping,
-  ];
-}
-
-/** Returns the folders of each tracking, or the files of the first recording if they share a folder. */
-function choices(conflicts: readonly Conflict[]): string[][] {
-  const rivalries = conflicts.map((conflict) => {
-    const folders = sourcesOf(conflict).map((source) => dirname(source));
-    return folders.map((folder, at) => widestFolder(folder, folders.toSpliced(at, 1)));
-  });
-  if (rivalries.flat().includes(undefined)) {
-    return (conflicts[0]?.versions ?? []).map(({ path }) => [path]);
-  }
-  // The folders of several days that never compete are one choice.
-  const groups: string[][] = [];
-  for (const folder of new Set(rivalries.flat().filter((one) => one !== undefined).sort())) {
-    const rivals = new Set(rivalries.filter((one) => one.includes(folder)).flat());
-    const group = groups.find((others) => !others.some((other) => rivals.has(other)));
-    if (group === undefined) groups.push([folder]);
-    else group.push(folder);
-  }
-  return groups.slice(0, LISTED_MAX);
-}
-
-/** Returns the highest folder at or above `folder` that holds none of `others`. */
-function widestFolder(folder: string, others: readonly string[]): string | undefined {
-  return ancestorsOf(folder).findLast((one) => !others.some((other) => isWithin(one, other)));
-}
-
-function framesText(difference: PoseDifference): string {
-  if (difference.frames === 0) return "";
-  const { frames, ranges } = difference;
-  const listed = ranges.map(([first, last]) => first === last ? `${first}` : `${first}-${last}`);
-  const rest = frames - ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
-  return ` in frame${frames === 1 ? "" : "s"} ${listed.join(", ")}${
-    rest > 0 ? ` and ${rest} more` : ""
-  }`;
 }
 
 /** Says that files of the user's are in the way. */

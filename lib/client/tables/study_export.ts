@@ -24,12 +24,11 @@ import { guessHome } from "../study/study_home.ts";
 import { readStudy } from "../study/study_scan.ts";
 import { unreadableText } from "../study/study_warnings.ts";
 import { waitForLock } from "../submit/batch_lock.ts";
-import { isReady, type ReadyRow } from "./core/table_rows.ts";
+import { isReady, type ReadyRow, recordingNames } from "./core/table_rows.ts";
 import type { ExportContext, ExportReport, TableOutcome } from "./export_contract.ts";
 import { ExportPasses, STUDY_ROW } from "./export_pass.ts";
 import type { ExportSummary } from "./export_summary.ts";
 import type { ExportOptions, StudyExport } from "./export_types.ts";
-import { recordingNames } from "./problem_text.ts";
 import { workFolderOf } from "./work_folder.ts";
 
 /** Higher: an export keeps up with a busy watch for longer, before it reports the new videos. */

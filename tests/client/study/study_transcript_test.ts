@@ -1,6 +1,7 @@
 /** Plays the short sequences in `tests/fixtures/transcript`, and compares what each export says and leaves. */
 
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
+import { basename } from "node:path";
 import { shownPath } from "../../../lib/os/shown_path.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { fixture } from "../../fixtures/fixture.ts";
@@ -10,50 +11,8 @@ import { keyOf } from "./sequence/study_referee.ts";
 import { studyIn, StudyWorld } from "./sequence/study_world.ts";
 import { tableIn } from "./study_scene.ts";
 
-const NAMES = [
-  "correction_elsewhere",
-  "script_copies",
-  "script_in_place",
-  "next_week",
-  "renamed_video",
-  "lost_origin",
-  "model_folder",
-  "second_round",
-  "older_neighbour",
-  "deleted_copy",
-  "earlier_origin",
-  "video_in_inner_study",
-  "video_on_disk",
-  "copied_again",
-  "gathered_results",
-  "merged_over",
-  "tracked_over_copy",
-  "copies_moved_up",
-  "copied_day",
-  "copied_choice",
-  "misplaced_files",
-  "moved_copies",
-  "unplugged_copies",
-  "dropped_after_move",
-  "tracked_poses",
-  "foreign_poses",
-  "overwritten_copy",
-  "two_successors",
-  "marked_rival",
-  "namesake_poses",
-  "unplugged_source",
-  "tracked_beside_merged",
-  "tracked_twice",
-  "chosen_merge",
-  "chosen_without_video",
-  "chosen_after_tracker",
-  "lost_corrections",
-  "edited_partial",
-  "dropped_tracks",
-  "stray_of_replaced_video",
-  "copied_review",
-  "tracked_partial",
-];
+const NAMES = globSync("study_*.txt", { cwd: fixture("transcript") })
+  .map((file) => basename(file, ".txt")).sort();
 
 /** Returns the output of a command, as if it was run in the study's folder. */
 async function outputOf(world: StudyWorld, command: string): Promise<string[]> {
@@ -81,7 +40,7 @@ async function outputOf(world: StudyWorld, command: string): Promise<string[]> {
 
 Deno.test("the transcripts of studies", async (t) => {
   await using _reader = borrowResultReader();
-  for (const name of NAMES.map((one) => `study_${one}`)) {
+  for (const name of NAMES) {
     await t.step(name, () =>
       withFolder(async (folder) => {
         const world = new StudyWorld(studyIn(folder), folder);

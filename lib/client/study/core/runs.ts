@@ -248,7 +248,9 @@ function scopeByFiles({ scope, job, jobId, results, files: [file] }: PoseRun): R
 /** A tracker's result is of the same frames as its input. Any other run is of the video whose poses it has. */
 function inheritVideos(runs: readonly PoseRun[], scan: Scan): void {
   const open = new Set(
-    runs.filter(({ scope, video, files }) => scope === "video" && !video && files.length > 0),
+    runs.filter(({ scope, video, files }) =>
+      (scope === "video" || scope === "partial") && !video && files.length > 0
+    ),
   );
   if (open.size === 0) return;
   const byBytes = indexRuns(
@@ -268,7 +270,7 @@ function inheritVideos(runs: readonly PoseRun[], scan: Scan): void {
       const parent = file && (likeliest(inputs, file, scan) ?? likeliest(relatives, file, scan));
       if (parent === undefined) continue;
       run.video = parent.video;
-      run.scope = parent.scope;
+      if (run.scope === "video") run.scope = parent.scope;
       open.delete(run);
     }
   }

@@ -80,6 +80,8 @@ export interface Unreadable {
 /** The folder of a review, or one of its copies, which has gone. */
 export interface Missing {
   readonly path: string;
+  /** Where a folder's link leads. Unlike the path at the time of the review, this moves with the study. */
+  readonly linked?: string;
   /** Tells it from a later one in the same place. */
   readonly id: string;
 }

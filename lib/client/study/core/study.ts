@@ -118,8 +118,8 @@ function isInStudy({ runs, last }: RunGroup, scan: Scan): boolean {
 
 /** Returns the form in which the ledger lists a path that the user has dropped. */
 export function dropKey(one: Unreadable | Missing, { paths, home }: Scan): string {
-  const name = paths.recordedPath(home, one.path);
-  return "id" in one ? `${name} ${one.id}` : name;
+  if (!("id" in one)) return paths.recordedPath(home, one.path);
+  return `${paths.recordedPath(home, one.linked ?? one.path)} ${one.id}`;
 }
 
 export function isDropped(one: Unreadable | Missing, scan: Scan, ledger: StudyLedger): boolean {

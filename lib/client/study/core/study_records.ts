@@ -44,6 +44,8 @@ export const folderRecordSchema = z.object({
   copy_folders: z.array(z.string()),
   /** The IDs that those folders had. */
   copy_folder_ids: z.record(z.string(), z.string()).optional(),
+  /** Their absolute paths at the time of the review. A link leads elsewhere once this folder moves. */
+  copy_folder_places: z.record(z.string(), z.string()).optional(),
   /** For a file in this folder, the stems of its exports in other folders. */
   exports: z.record(z.string(), z.array(z.string())),
   /** The choices that releases up to 0.7.0 have kept here. Only the conversion of a study reads them. */
@@ -51,6 +53,31 @@ export const folderRecordSchema = z.object({
   is_ignored: z.literal(true).optional(),
 });
 export type FolderRecord = z.infer<typeof folderRecordSchema>;
+
+/** A link from a folder of predictions to a folder of their copies. */
+export interface CopyLink {
+  readonly link: string;
+  readonly id: string | undefined;
+  readonly place: string | undefined;
+}
+
+export function copyLinksOf(record: FolderRecord): CopyLink[] {
+  const { copy_folders, copy_folder_ids, copy_folder_places } = record;
+  return copy_folders.map((link) => (
+    { link, id: copy_folder_ids?.[link], place: copy_folder_places?.[link] }
+  ));
+}
+
+/** After a move, an older link with the same text meant another folder. That keeps its absolute path. */
+export function addCopyLink(record: FolderRecord, added: CopyLink): void {
+  const { link, id, place } = copyLinksOf(record).find(({ link }) => link === added.link) ?? added;
+  const isOther = place !== undefined && place !== added.place && id !== added.id;
+  for (const one of [{ link: isOther ? place : link, id, place }, added]) {
+    record.copy_folders = [...new Set([...record.copy_folders, one.link])];
+    if (one.id) (record.copy_folder_ids ??= {})[one.link] = one.id;
+    if (one.place) (record.copy_folder_places ??= {})[one.link] = one.place;
+  }
+}
 
 export function emptyFolderRecord(): FolderRecord {
   return { format: 1, copies: {}, copy_folders: [], exports: {} };

@@ -1,5 +1,6 @@
 /** Lists every recording that a study has or should have, with its name and what keeps it from a table. */
 
+import { someNames } from "../../../text/name_list.ts";
 import { spellingKey } from "../../study/core/file_names.ts";
 import type { StudyLedger } from "../../study/core/ledger.ts";
 import type { LocatedVideo, NamedEntry } from "../../study/core/recordings.ts";
@@ -212,4 +213,8 @@ export function withHeldNames<One extends RecordingRow>(
     const waiting = problem ?? { type: "name_taken" };
     return { ...row, name: last?.name ?? `${name} (new)`, problem: waiting, isHeld: true };
   });
+}
+
+export function recordingNames(recordings: readonly { readonly name: string }[]): string {
+  return someNames(recordings.map(({ name }) => name));
 }
