@@ -14,6 +14,9 @@ import { holdPaced, paceTracking, pythonOutput } from "./harness/paced_sleap_nn.
 import { processesOf } from "./harness/process_table.ts";
 import { SleapNnLab } from "./harness/sleap_nn_lab.ts";
 
+// More threads are slower on shared cores.
+Deno.env.set("OMP_NUM_THREADS", "1");
+
 const options = { ignore: lacks("sleap-nn") };
 const numbers = (frames: readonly { frame: number }[]) => frames.map(({ frame }) => frame);
 

@@ -4,13 +4,14 @@ import type { Run, RunKind } from "./division.ts";
 
 /**
  * The kinds that each lane takes, in order. Many tests wait, so four lanes suit two cores. Timed tests
- * come first: beside the many processes of end-to-end tests, they would miss their deadlines.
+ * come first: beside the many processes of end-to-end tests, they would miss their deadlines. Tests
+ * without deadlines fill the time in which the others wait.
  */
 const LANES: readonly (readonly RunKind[])[] = [
   ["timed", "programs", "timeless"],
   ["timed", "programs", "timeless"],
   ["timed", "programs", "timeless"],
-  ["timeless", "timed"],
+  ["timeless", "timed", "programs"],
 ];
 
 /** Calls `start` for each run. Starts no more runs once `signal` is aborted. */

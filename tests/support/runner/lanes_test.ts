@@ -12,7 +12,7 @@ const RUNS: readonly Run[] = KINDS.flatMap((kind) =>
   )
 );
 
-Deno.test("runInLanes starts each run once, and at most three end-to-end files at a time", async () => {
+Deno.test("runInLanes starts each run once, and at most four end-to-end files at a time", async () => {
   const started: string[] = [];
   let programs = 0;
   let programsMax = 0;
@@ -24,7 +24,7 @@ Deno.test("runInLanes starts each run once, and at most three end-to-end files a
   });
   deepEqual(started.slice(0, 4), ["timed0", "timed1", "programs0", "timeless0"]);
   deepEqual(started.toSorted(), RUNS.map(({ name }) => name).toSorted());
-  equal(programsMax, 3);
+  equal(programsMax, 4);
 });
 
 Deno.test("runInLanes starts nothing after an interruption", async () => {

@@ -25,7 +25,7 @@ const MODULES: Record<string, string[]> = {
   "client/follow/core": ["task_follower.ts"],
 };
 
-for (const [invariant, faults] of sampled(Object.entries(PLANTED_IN_PLANS), 3)) {
+for (const [invariant, faults] of sampled(Object.entries(PLANTED_IN_PLANS), 6)) {
   for (const [name, path, sound, faulty] of sampled(faults, 3)) {
     const layer = dirname(path);
     const file = path.slice(layer.length + 1);
