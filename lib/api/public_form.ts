@@ -6,7 +6,7 @@ import { Failure } from "../base/failure.ts";
 import type { Log } from "../base/log.ts";
 import { count } from "../text/amount.ts";
 import type { SubmissionEvent } from "../remote/run/event.ts";
-import { recordedOutcomes } from "../remote/run/provenance.ts";
+import { recordedOutcomes } from "../results/provenance.ts";
 import type { PhaseProgress } from "../protocol/job/progress.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { isOver } from "../protocol/link/job_message.ts";

@@ -2,7 +2,7 @@
 
 import type { JobId } from "../base/id.ts";
 import type { RecordedStatus } from "../remote/core/job_state.ts";
-import type { SavedResults } from "../remote/run/result_folder.ts";
+import type { SavedResults } from "../results/result_folder.ts";
 import { pathKind } from "../os/folder_content.ts";
 import { kindTraits } from "../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";

@@ -3,7 +3,7 @@
 import { basename, join, resolve } from "node:path";
 import { count } from "../text/amount.ts";
 import { badInput, UsageError } from "../base/usage_error.ts";
-import type { SplitInfo } from "../remote/run/provenance.ts";
+import type { SplitInfo } from "../results/provenance.ts";
 import { HELD_OUT_FOLDER } from "../sleap/config/saved_training.ts";
 import {
   chooseLabels,

@@ -4,7 +4,7 @@ import { relative } from "node:path";
 import type { JobId } from "../base/id.ts";
 import type { UserNote } from "../base/note.ts";
 import { UsageError } from "../base/usage_error.ts";
-import type { SeenFrames } from "../remote/run/provenance.ts";
+import type { SeenFrames } from "../results/provenance.ts";
 import { type JobSpec, jobSpecSchema } from "../protocol/job/job_spec.ts";
 import type { Publication } from "../protocol/job/publication.ts";
 import type { Dependency } from "../protocol/job/run.ts";

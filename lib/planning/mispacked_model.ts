@@ -2,7 +2,7 @@
 
 import { badInput } from "../base/usage_error.ts";
 import { isVisibleSync } from "../os/disk/existence.ts";
-import { readModelProvenance } from "../remote/run/provenance.ts";
+import { readModelProvenance } from "../results/provenance.ts";
 import { trainedColour } from "../sleap/config/colour_config.ts";
 import { readModelConfig, type TrainedModelFolder } from "../sleap/labels/model_folder.ts";
 

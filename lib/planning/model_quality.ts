@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { isJobId } from "../base/id.ts";
 import { isVisibleSync } from "../os/disk/existence.ts";
-import { type Provenance, readModelProvenance } from "../remote/run/provenance.ts";
+import { type Provenance, readModelProvenance } from "../results/provenance.ts";
 import { runNumberOf } from "../protocol/job/run.ts";
 import type { ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
 import type { SplitRecord } from "../sleap/labels/core/validation_overlap.ts";

@@ -1,7 +1,7 @@
 /** Finds the checkpoints that a training's models start from, and reads which frames those have seen. */
 
 import { dirname, join, resolve } from "node:path";
-import { readModelProvenance, type RequestInfo } from "../remote/run/provenance.ts";
+import { readModelProvenance, type RequestInfo } from "../results/provenance.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { readSavedTraining, type SavedTraining } from "../sleap/config/saved_training.ts";

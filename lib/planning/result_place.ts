@@ -5,8 +5,8 @@
 import { access, constants } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import { isSystemFile } from "../base/system_file.ts";
-import type { SplitInfo } from "../remote/run/provenance.ts";
-import { type ResultLayout, withSeparateModels } from "../remote/run/result_layout.ts";
+import type { SplitInfo } from "../results/provenance.ts";
+import { type ResultLayout, withSeparateModels } from "../results/result_layout.ts";
 import { diskAmount, freeBytes } from "../os/disk_space.ts";
 import { startFolder } from "../os/start_folder.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";

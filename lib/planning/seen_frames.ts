@@ -1,7 +1,7 @@
 /** Counts the labelled frames of a prediction's input that its models have seen in their training. */
 
 import { frameRanges } from "../base/frames.ts";
-import type { SeenFrames } from "../remote/run/provenance.ts";
+import type { SeenFrames } from "../results/provenance.ts";
 import { matcherOf } from "../sleap/labels/data_set/core/learnt_frames.ts";
 import { PictureIndex } from "../sleap/labels/data_set/core/picture_index.ts";
 import { withPictures } from "../sleap/labels/data_set/frame_pictures.ts";

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { csvCell } from "../text/csv.ts";
-import type { SweepRow } from "../remote/run/sweep_row.ts";
+import type { SweepRow } from "../results/sweep_row.ts";
 import { readText, TextFileError, type TextKind } from "../os/disk/text_file.ts";
 import { splitSettings } from "../sleap/config/saved_training.ts";
 import {

@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { detail, notice } from "../base/note.ts";
 import { count } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
-import type { SeenFrames } from "../remote/run/provenance.ts";
+import type { SeenFrames } from "../results/provenance.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { runNameOf } from "../protocol/given_name.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";

@@ -6,7 +6,7 @@ import type { JobId } from "../base/id.ts";
 import { detail, notice, type UserNote } from "../base/note.ts";
 import { badInput, UsageError } from "../base/usage_error.ts";
 import type { JobRecord } from "../remote/run/job_records.ts";
-import { ResultFolder } from "../remote/run/result_folder.ts";
+import { ResultFolder } from "../results/result_folder.ts";
 import { shownPath } from "../os/shown_path.ts";
 import type { Publication } from "../protocol/job/publication.ts";
 import type { Dependency } from "../protocol/job/run.ts";

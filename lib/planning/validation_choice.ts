@@ -5,7 +5,7 @@
  */
 
 import { count } from "../text/amount.ts";
-import type { SplitInfo } from "../remote/run/provenance.ts";
+import type { SplitInfo } from "../results/provenance.ts";
 import { sha256OfText } from "../files/transfer/file_digest.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";
 import { compareModels } from "../sleap/config/training_config.ts";

@@ -15,6 +15,7 @@ const INTERNALS = [
   "lib/client/local/",
   "lib/keeper/",
   "lib/remote/run/",
+  "lib/results/",
 ];
 
 /** Exceptions in those folders that do not act on jobs: rules, wording and local file formats. */
@@ -22,11 +23,11 @@ const PASSIVE = [
   "lib/client/local/usual_names.ts",
   "lib/keeper/core/",
   "lib/keeper/disk_usage.ts",
-  "lib/remote/run/provenance.ts",
+  "lib/results/provenance.ts",
   "lib/remote/run/queue_status.ts",
   "lib/remote/run/refusal.ts",
   "lib/remote/run/request_info.ts",
-  "lib/remote/run/result_layout.ts",
+  "lib/results/result_layout.ts",
   "lib/remote/run/message_groups.ts",
 ];
 

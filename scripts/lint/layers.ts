@@ -22,6 +22,7 @@ const LIB_LAYERS = [
   "keeper",
   "doctor",
   "remote",
+  "results",
   "files",
   "net",
   "settings",

@@ -15,11 +15,11 @@ const USERS: Readonly<Record<string, readonly string[]>> = {
     "lib/keeper/retention_pass.ts",
   ],
   // A download creates and removes its staging folder.
-  stagingFolder: ["lib/remote/run/result_folder.ts"],
+  stagingFolder: ["lib/results/result_folder.ts"],
   // These read what a result was made from, and not whether a task has finished.
   readProvenance: [
-    "lib/remote/run/provenance.ts",
-    "lib/remote/run/completed_results.ts",
+    "lib/results/provenance.ts",
+    "lib/results/completed_results.ts",
     "lib/client/review/prediction_origin.ts",
     "lib/client/submit/stopped_predictions.ts",
     "lib/client/study/",

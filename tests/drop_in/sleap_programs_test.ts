@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join, relative } from "node:path";
 import { enter, standInName } from "../../lib/cli/dispatch.ts";
-import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
+import { placeOfResult } from "../../lib/results/result_layout.ts";
 import { predictCall } from "../../lib/drop_in/predict_call.ts";
 import { sleapTrackCall } from "../../lib/drop_in/sleap_track_call.ts";
 import { sleapTrainCall } from "../../lib/drop_in/sleap_train_call.ts";

@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, throws } from "node:assert/strict";
 import { resolve } from "node:path";
 import { partTarget } from "../../lib/client/follow/part_results.ts";
-import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
+import { placeOfResult } from "../../lib/results/result_layout.ts";
 import { modelParts, sweepParts, sweptRuns } from "../../lib/planning/model_parts.ts";
 import { projectLayout } from "../../lib/planning/result_place.ts";
 import { shardCount } from "../../lib/planning/video_shards.ts";

@@ -2,7 +2,7 @@
 
 import { deepEqual, doesNotMatch, equal, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import type { RequestInfo } from "../../lib/remote/run/provenance.ts";
+import type { RequestInfo } from "../../lib/results/provenance.ts";
 import { describeRequest } from "../../lib/remote/run/request_info.ts";
 import { withFolder } from "../support/condition.ts";
 import { type Contents, Scene } from "./labels_scene.ts";

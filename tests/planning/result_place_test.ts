@@ -2,7 +2,7 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { join } from "node:path";
-import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
+import { placeOfResult } from "../../lib/results/result_layout.ts";
 import { type JobSpec, jobSpecSchema } from "../../lib/protocol/job/job_spec.ts";
 import { projectLayout, resultPlaceFor } from "../../lib/planning/result_place.ts";
 import { needsNonRoot } from "../requirements.ts";

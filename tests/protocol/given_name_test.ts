@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
 import { requireValue } from "../../lib/cli/option/typed_value.ts";
-import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
+import { placeOfResult } from "../../lib/results/result_layout.ts";
 import { parseMemberName, parseRunName } from "../../lib/protocol/given_name.ts";
 import { relativePathSchema } from "../../lib/protocol/job/manifest.ts";
 import { labelOf, peerIdOf } from "../../lib/protocol/name/identity.ts";

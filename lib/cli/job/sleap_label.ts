@@ -1,6 +1,6 @@
 /** Opens predictions in SLEAP, or prints the command that does. */
 
-import type { SavedResults } from "../../remote/run/result_folder.ts";
+import type { SavedResults } from "../../results/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";

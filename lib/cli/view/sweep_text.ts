@@ -2,7 +2,7 @@
 
 import { basename } from "node:path";
 import { count, formatLoss, formatPixels, formatRate } from "../../text/amount.ts";
-import type { SweepRow } from "../../remote/run/sweep_row.ts";
+import type { SweepRow } from "../../results/sweep_row.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import { FILE_SEPARATOR, withoutSeed } from "../../planning/sweep_cells.ts";
 import { validationText } from "../../sleap/labels/core/metrics_overview.ts";

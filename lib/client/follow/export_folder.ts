@@ -3,8 +3,8 @@
 import { basename, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { mayExistSync } from "../../os/disk/existence.ts";
-import { type Provenance, replaceProvenance } from "../../remote/run/provenance.ts";
-import type { SavedResults } from "../../remote/run/result_folder.ts";
+import { type Provenance, replaceProvenance } from "../../results/provenance.ts";
+import type { SavedResults } from "../../results/result_folder.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";

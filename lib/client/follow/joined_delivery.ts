@@ -4,7 +4,7 @@
  */
 
 import type { SubmissionEvent } from "../../remote/run/event.ts";
-import type { RequestInfo } from "../../remote/run/provenance.ts";
+import type { RequestInfo } from "../../results/provenance.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { knownTasks } from "../tasks/job_tasks.ts";

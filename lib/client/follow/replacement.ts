@@ -11,7 +11,7 @@ import { namesIn } from "../../os/folder_content.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import type { ResultFolder } from "../../remote/run/result_folder.ts";
+import type { ResultFolder } from "../../results/result_folder.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import {
   isPartialPredictions,

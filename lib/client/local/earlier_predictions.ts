@@ -10,7 +10,7 @@ import {
   requestDigest,
 } from "../../remote/run/job_request.ts";
 import { provenancePathOf } from "../../sleap/runner/result_files.ts";
-import { readProvenance, type RequestInfo } from "../../remote/run/provenance.ts";
+import { readProvenance, type RequestInfo } from "../../results/provenance.ts";
 import {
   localFiles,
   RequestComparison,

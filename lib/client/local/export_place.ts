@@ -3,7 +3,7 @@
 import { lstatSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { pathExistsSync } from "../../os/disk/existence.ts";
-import { type FileGroup, type Provenance, readProvenance } from "../../remote/run/provenance.ts";
+import { type FileGroup, type Provenance, readProvenance } from "../../results/provenance.ts";
 import { EXPORT_ENDING } from "../../planning/result_stems.ts";
 import type { ResultFiles } from "../../sleap/labels/result_text.ts";
 import {

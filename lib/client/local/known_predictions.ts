@@ -2,7 +2,7 @@
 
 import { basename, dirname, join } from "node:path";
 import { z } from "zod";
-import type { SavedResults } from "../../remote/run/result_folder.ts";
+import type { SavedResults } from "../../results/result_folder.ts";
 import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";

@@ -8,17 +8,13 @@ import { dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../base/log.ts";
 import { mayExistSync } from "../../os/disk/existence.ts";
-import {
-  outcomeOf,
-  recordedOutcome,
-  type RecordedStatus,
-  type TrainingOutcome,
-} from "../../remote/core/job_state.ts";
+import { outcomeOf, recordedOutcome, type RecordedStatus } from "../../remote/core/job_state.ts";
+import type { TrainingOutcome } from "../../protocol/job/training_outcome.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
 import { type JobRecord, JobRecords } from "../../remote/run/job_records.ts";
-import { trackingRecord } from "../../remote/run/provenance.ts";
-import { ResultFolder, type SavedResults } from "../../remote/run/result_folder.ts";
-import { placeOfResult, type ResultLayout } from "../../remote/run/result_layout.ts";
+import { trackingRecord } from "../../results/provenance.ts";
+import { ResultFolder, type SavedResults } from "../../results/result_folder.ts";
+import { placeOfResult, type ResultLayout } from "../../results/result_layout.ts";
 import { type JobStamps, replacedFileStamps } from "../../files/job_file_index.ts";
 import {
   acceptedOrigins,

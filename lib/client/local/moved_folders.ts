@@ -10,7 +10,7 @@ import { dirname, join, relative, sep } from "node:path";
 import { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { isVisibleSync, mayExistSync, pathExistsSync } from "../../os/disk/existence.ts";
-import { trackingRecord } from "../../remote/run/provenance.ts";
+import { trackingRecord } from "../../results/provenance.ts";
 import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
 import { systemClock } from "../../os/clock.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";

@@ -5,8 +5,8 @@ import type { JobId } from "../../base/id.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
 import { taggedPath } from "../../os/disk/tagged_path.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { readProvenance } from "../../remote/run/provenance.ts";
-import { hasFilesAt, moveIfAbsent } from "../../remote/run/safe_move.ts";
+import { readProvenance } from "../../results/provenance.ts";
+import { hasFilesAt, moveIfAbsent } from "../../results/safe_move.ts";
 import {
   PROVENANCE_NAME,
   provenancePathOf,

@@ -6,7 +6,7 @@
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
-import { replaceText } from "../../remote/run/staging_file.ts";
+import { replaceText } from "../../results/staging_file.ts";
 import { jobFileStamps, type JobStamps } from "../../files/job_file_index.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { unlessMissing } from "../../os/folder_content.ts";

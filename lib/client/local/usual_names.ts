@@ -12,8 +12,8 @@ import { EARLIER_TAG, taggedPath } from "../../os/disk/tagged_path.ts";
 import { namesIn, pathKind } from "../../os/folder_content.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
-import { moveProvenance, type Provenance, readProvenance } from "../../remote/run/provenance.ts";
-import { moveIfAbsent } from "../../remote/run/safe_move.ts";
+import { moveProvenance, type Provenance, readProvenance } from "../../results/provenance.ts";
+import { moveIfAbsent } from "../../results/safe_move.ts";
 import { PROVENANCE_NAME, provenancePathOf } from "../../sleap/runner/result_files.ts";
 
 /** The names that a local trainer gives its files. */

@@ -3,8 +3,8 @@
 import { basename, dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { mayExistSync, pathExistsSync } from "../../os/disk/existence.ts";
-import { type Provenance, readProvenance } from "../../remote/run/provenance.ts";
-import type { SavedResults } from "../../remote/run/result_folder.ts";
+import { type Provenance, readProvenance } from "../../results/provenance.ts";
+import type { SavedResults } from "../../results/result_folder.ts";
 import { readTextInline } from "../../os/disk/text_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";

@@ -8,7 +8,7 @@ import type { JobId } from "../../base/id.ts";
 import { isSystemFile } from "../../base/system_file.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
 import { jointStamp } from "../../os/disk/file_stamp.ts";
-import { modelTypes } from "../../remote/run/provenance.ts";
+import { modelTypes } from "../../results/provenance.ts";
 import { isPublicFolder, namesIn, pathKind } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";

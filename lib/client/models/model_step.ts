@@ -2,8 +2,8 @@
 
 import { basename, dirname } from "node:path";
 import { isJobId } from "../../base/id.ts";
-import type { TrainingOutcome } from "../../remote/core/job_state.ts";
-import { modelTypes, type Provenance, readModelProvenance } from "../../remote/run/provenance.ts";
+import type { TrainingOutcome } from "../../protocol/job/training_outcome.ts";
+import { modelTypes, type Provenance, readModelProvenance } from "../../results/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";

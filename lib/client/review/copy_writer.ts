@@ -2,8 +2,8 @@
 
 import { dirname } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
-import { moveIfAbsent } from "../../remote/run/safe_move.ts";
-import { withStagingFile } from "../../remote/run/staging_file.ts";
+import { moveIfAbsent } from "../../results/safe_move.ts";
+import { withStagingFile } from "../../results/staging_file.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { readParts, writeFully } from "../../os/file_bytes.ts";
 import { randomName } from "../../os/random_ids.ts";

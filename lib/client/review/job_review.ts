@@ -3,8 +3,8 @@
 import { dirname } from "node:path";
 import { count } from "../../text/amount.ts";
 import { badInput } from "../../base/usage_error.ts";
-import { moveIfAbsent } from "../../remote/run/safe_move.ts";
-import { withStagingFile } from "../../remote/run/staging_file.ts";
+import { moveIfAbsent } from "../../results/safe_move.ts";
+import { withStagingFile } from "../../results/staging_file.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { isPictureFault, type VideoQuality } from "../../sleap/quality/video_quality.ts";

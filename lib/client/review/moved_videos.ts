@@ -1,7 +1,7 @@
 /** Finds the videos of predictions as `train` finds those of labels, so that a review follows a move. */
 
 import { resolve } from "node:path";
-import type { RequestInfo } from "../../remote/run/provenance.ts";
+import type { RequestInfo } from "../../results/provenance.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { isLabels } from "../../sleap/labels/training_package/signature.ts";
 import { findLocalVideos } from "../../sleap/labels/videos/local_videos.ts";

@@ -3,7 +3,7 @@
 import { dirname, join } from "node:path";
 import { isJobId } from "../../base/id.ts";
 import { PROVENANCE_NAME } from "../../sleap/runner/result_files.ts";
-import { readProvenance, type RequestInfo, trackingRecord } from "../../remote/run/provenance.ts";
+import { readProvenance, type RequestInfo, trackingRecord } from "../../results/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { LocalStore } from "../local/local_store.ts";

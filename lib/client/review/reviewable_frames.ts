@@ -2,7 +2,7 @@
 
 import { dirname, resolve } from "node:path";
 import { count } from "../../text/amount.ts";
-import type { RequestInfo } from "../../remote/run/provenance.ts";
+import type { RequestInfo } from "../../results/provenance.ts";
 import { PictureIndex } from "../../sleap/labels/data_set/core/picture_index.ts";
 import { withPictures } from "../../sleap/labels/data_set/frame_pictures.ts";
 import { labelledFrames } from "../../sleap/labels/data_set/labelled_frames.ts";

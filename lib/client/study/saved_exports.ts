@@ -1,7 +1,7 @@
 /** Finds the exports that jobs and `export` have made of a recording, and judges each by its content. */
 
 import { basename, dirname, join, resolve } from "node:path";
-import { readProvenance, trackingRecord } from "../../remote/run/provenance.ts";
+import { readProvenance, trackingRecord } from "../../results/provenance.ts";
 import type { VideoExport } from "../../sleap/quality/core/proofreading.ts";
 import {
   EXPORT_FORMATS,

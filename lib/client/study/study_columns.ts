@@ -6,7 +6,7 @@
 
 import { dirname, join, resolve } from "node:path";
 import { csvCell, withoutFormula } from "../../text/csv.ts";
-import { replaceText } from "../../remote/run/staging_file.ts";
+import { replaceText } from "../../results/staging_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { ancestorsOf } from "../../os/platform/paths.ts";
 import { type Proofreading, staleExports } from "../../sleap/quality/core/proofreading.ts";

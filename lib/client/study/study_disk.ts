@@ -10,7 +10,7 @@ import { digestFile } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
 import { unknownAfter } from "../../os/disk/probe.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
-import { nextProvenanceSchema } from "../../remote/run/provenance.ts";
+import { nextProvenanceSchema } from "../../results/provenance.ts";
 import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { ResultReader } from "../../sleap/labels/result_reader.ts";

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { badInput } from "../../base/usage_error.ts";
-import { replaceText } from "../../remote/run/staging_file.ts";
+import { replaceText } from "../../results/staging_file.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { Sighting } from "../local/seen_results.ts";
 import { FOLDER_RECORD, isWorkPlace } from "./core/file_names.ts";

@@ -3,8 +3,8 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { modelTypes } from "../../remote/run/provenance.ts";
-import { requireEmpty } from "../../remote/run/safe_move.ts";
+import { modelTypes } from "../../results/provenance.ts";
+import { requireEmpty } from "../../results/safe_move.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type JobDescription, parseDescription } from "../../planning/job_description.ts";

@@ -10,7 +10,7 @@ import { shownPath } from "../../os/shown_path.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { type JobRequest, packagePlace } from "../../remote/run/job_request.ts";
 import { RequestComparison } from "../../remote/run/request_info.ts";
-import { requireEmpty } from "../../remote/run/safe_move.ts";
+import { requireEmpty } from "../../results/safe_move.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import { type EarlierTracking, findEarlierTrackings } from "../follow/earlier_trackings.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";

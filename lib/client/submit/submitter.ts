@@ -18,7 +18,7 @@ import {
   packagePlace,
   requestDigest,
 } from "../../remote/run/job_request.ts";
-import { ResultFolder } from "../../remote/run/result_folder.ts";
+import { ResultFolder } from "../../results/result_folder.ts";
 import {
   preferredFirst,
   preferredTrainerOf,

@@ -12,7 +12,7 @@ import {
   requestDigest,
   withExpectedInputs,
 } from "../../remote/run/job_request.ts";
-import type { RequestInfo } from "../../remote/run/provenance.ts";
+import type { RequestInfo } from "../../results/provenance.ts";
 import { describeRequest } from "../../remote/run/request_info.ts";
 import { needsOf } from "../../remote/run/worker_choice.ts";
 import { keepersOf, taskState } from "../../keeper/core/task_record.ts";

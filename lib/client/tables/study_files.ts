@@ -7,7 +7,7 @@ import { digestFile, sha256OfText } from "../../files/transfer/file_digest.ts";
 import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { replaceText, withStagingFile } from "../../remote/run/staging_file.ts";
+import { replaceText, withStagingFile } from "../../results/staging_file.ts";
 import { OLD_TABLES_RECORD } from "../study/compat/old_records.ts";
 import { COMBINED_NAME, INDEX_NAME, tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
 import type { StudyLedger } from "../study/core/ledger.ts";

@@ -3,7 +3,7 @@
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import type { RequestInfo } from "../../remote/run/provenance.ts";
+import type { RequestInfo } from "../../results/provenance.ts";
 import { wasStopped } from "../../keeper/core/job_summary.ts";
 import { taskState } from "../../keeper/core/task_record.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";

@@ -2,7 +2,7 @@
 
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { modelTypes, type RequestInfo } from "../../remote/run/provenance.ts";
+import { modelTypes, type RequestInfo } from "../../results/provenance.ts";
 import { type Task, taskState } from "../../keeper/core/task_record.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { cleanText } from "../../text/terminal_text.ts";

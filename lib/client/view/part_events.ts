@@ -5,7 +5,7 @@
 
 import type { JobId } from "../../base/id.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
-import type { SavedResults } from "../../remote/run/result_folder.ts";
+import type { SavedResults } from "../../results/result_folder.ts";
 import type { StageCode } from "../../protocol/job/stage_outcome.ts";
 
 /** The line that a worker would log at the start of a part, if the job were one task. */

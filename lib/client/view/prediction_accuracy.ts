@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import { count } from "../../text/amount.ts";
-import { recordedRequest, type SeenFrames } from "../../remote/run/provenance.ts";
+import { recordedRequest, type SeenFrames } from "../../results/provenance.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { cleanText } from "../../text/terminal_text.ts";

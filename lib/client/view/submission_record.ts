@@ -2,8 +2,8 @@
 
 import { z } from "zod";
 import { folderMarkSchema } from "../../os/mount_point.ts";
-import { requestFactsSchema } from "../../remote/run/provenance.ts";
-import { resultLayoutSchema } from "../../remote/run/result_layout.ts";
+import { requestFactsSchema } from "../../results/provenance.ts";
+import { resultLayoutSchema } from "../../results/result_layout.ts";
 import { jobIdSchema, roomIdSchema, sha256Schema } from "../../protocol/name/name.ts";
 
 /** The first line of a job's file. */

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { provenancePathOf } from "../../sleap/runner/result_files.ts";
-import { type FileGroup, readProvenance } from "../../remote/run/provenance.ts";
+import { type FileGroup, readProvenance } from "../../results/provenance.ts";
 import { fileStamp } from "../../os/disk/file_stamp.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { mapInGroups } from "../../os/in_groups.ts";

@@ -1,6 +1,7 @@
 /** Reduces a job's events to a summary of its progress. */
 
 import { z } from "zod";
+import type { TrainingOutcome } from "../../protocol/job/training_outcome.ts";
 import { Failure } from "../../base/failure.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { StageOutcome } from "../../protocol/job/stage_outcome.ts";
@@ -30,17 +31,6 @@ export type SavedProgress = z.infer<typeof savedProgressSchema>;
 export const recordedStatusSchema = z.enum(["running", "done", "failed", "cancelled", "lost"]);
 /** A job's status, as of the last event received. */
 export type RecordedStatus = z.infer<typeof recordedStatusSchema>;
-
-/** How a training ended. `stopped_early` means on request, with a saved model. */
-export const trainingOutcomeSchema = z.enum([
-  "completed",
-  "stopped_early",
-  "diverged",
-  "failed",
-  "cancelled",
-]);
-/** How a training ended. */
-export type TrainingOutcome = z.infer<typeof trainingOutcomeSchema>;
 
 /** The progress before the first event. */
 export const NO_PROGRESS: SavedProgress = {

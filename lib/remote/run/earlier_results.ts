@@ -12,7 +12,7 @@ import { listChunks } from "../../files/transfer/chunk_list.ts";
 import type { ChunkSource } from "../../files/transfer/chunk_reuse.ts";
 import { readIfPresent } from "../../os/file_bytes.ts";
 import { downloadPlace, type JobRecord, type JobRecords } from "./job_records.ts";
-import { arrangeResults } from "./result_layout.ts";
+import { arrangeResults } from "../../results/result_layout.ts";
 
 /** Earlier results as a source of chunks. They may have been edited or removed since: every block is checked. */
 export class EarlierResults implements ChunkSource {

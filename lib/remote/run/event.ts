@@ -7,7 +7,7 @@ import type { TaskState } from "../../protocol/job/task.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobProgressEvent } from "../core/client_effect.ts";
 import type { QueueStatus } from "./queue_status.ts";
-import type { SweepRow } from "./sweep_row.ts";
+import type { SweepRow } from "../../results/sweep_row.ts";
 
 /** The link to the worker is open. */
 export interface LinkedEvent {

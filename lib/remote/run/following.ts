@@ -6,16 +6,17 @@ import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
-import { recordedOutcome, type RunSummary, type TrainingOutcome } from "../core/job_state.ts";
-import { removeCompleted } from "./completed_results.ts";
+import { recordedOutcome, type RunSummary } from "../core/job_state.ts";
+import type { TrainingOutcome } from "../../protocol/job/training_outcome.ts";
+import { removeCompleted } from "../../results/completed_results.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { downloadedResults, driveJob, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
-import { saveProvenance } from "./provenance.ts";
+import { saveProvenance } from "../../results/provenance.ts";
 import { RecordWriter } from "./record_writer.ts";
 import { type RunRefusal, runRefusalBy } from "./run_refusal.ts";
-import type { SavedResults } from "./result_folder.ts";
+import type { SavedResults } from "../../results/result_folder.ts";
 
 /** A successful run and its saved results. */
 export interface FinishedRun extends SavedResults, RunSummary {

@@ -18,7 +18,7 @@ import { ClientJob } from "../core/client_job.ts";
 import type { JobOperation } from "../core/job_operation.ts";
 import type { JobState } from "../core/job_state.ts";
 import { runRefusalBy } from "./run_refusal.ts";
-import type { ResultFolder, SavedResults } from "./result_folder.ts";
+import type { ResultFolder, SavedResults } from "../../results/result_folder.ts";
 import { type SentInputs, WorkerSession, type WorkerSessionParts } from "./worker_session.ts";
 
 /** An operation on one job, and the resources that it needs. */

@@ -14,8 +14,8 @@ import { manifestSchema } from "../../protocol/job/manifest.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { jobIdSchema, peerIdSchema, roomIdSchema, sha256Schema } from "../../protocol/name/name.ts";
 import { recordedStatusSchema, savedProgressSchema } from "../core/job_state.ts";
-import { requestFactsSchema, workerFactsSchema } from "./provenance.ts";
-import { resultLayoutSchema } from "./result_layout.ts";
+import { requestFactsSchema, workerFactsSchema } from "../../results/provenance.ts";
+import { resultLayoutSchema } from "../../results/result_layout.ts";
 
 const jobRecordSchema = z.object({
   version: z.literal(1, {

@@ -21,8 +21,8 @@ import type { InputFile, UnpackedArchive } from "../../sleap/labels/input_bundle
 import { isExportOnly } from "../../sleap/runner/prediction_export.ts";
 import { findNamedWorker } from "../room/named_worker.ts";
 import type { Session } from "../room/session.ts";
-import type { FileGroup, RequestInfo, SeenFrames, SplitInfo } from "./provenance.ts";
-import type { ResultLayout } from "./result_layout.ts";
+import type { FileGroup, RequestInfo, SeenFrames, SplitInfo } from "../../results/provenance.ts";
+import type { ResultLayout } from "../../results/result_layout.ts";
 import type { WorkerConstraints } from "./worker_choice.ts";
 
 /**

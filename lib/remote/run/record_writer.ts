@@ -8,7 +8,7 @@ import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { JobState } from "../core/job_state.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
-import { workerInfoOf } from "./provenance.ts";
+import { workerInfoOf } from "../../results/provenance.ts";
 
 /** Minimum interval between writes. Higher: more events are repeated after a crash. */
 const WRITE_EVERY_MS = SECOND_MS;

@@ -27,7 +27,7 @@ import {
   LISTED_FILES_MAX,
   readModelProvenance,
   type RequestInfo,
-} from "./provenance.ts";
+} from "../../results/provenance.ts";
 
 /** Unlisted images that are read. Higher: jobs on long mounted sequences start later. */
 const SAMPLED_FILES_MAX = 4_000;

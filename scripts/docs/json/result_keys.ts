@@ -3,7 +3,7 @@
  * tests/scripts/json_keys_test.ts compares the others with real output.
  */
 
-import type { SweepRow } from "../../../lib/remote/run/sweep_row.ts";
+import type { SweepRow } from "../../../lib/results/sweep_row.ts";
 import type {
   Accuracy,
   ModelFigures,

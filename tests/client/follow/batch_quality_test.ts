@@ -15,7 +15,7 @@ import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { withoutStudyColumns } from "../../../lib/client/study/study_columns.ts";
 import { StudyState } from "../../../lib/client/study/study_state.ts";
-import type { Provenance } from "../../../lib/remote/run/provenance.ts";
+import type { Provenance } from "../../../lib/results/provenance.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { studyOf } from "../../../lib/planning/study.ts";
 import type { QualityInput } from "../../../lib/sleap/quality/quality_rules.ts";

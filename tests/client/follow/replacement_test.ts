@@ -12,8 +12,8 @@ import { replacementFields } from "../../../lib/client/submit/replacement_plan.t
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { newJobId } from "../../../lib/os/random_ids.ts";
-import { readProvenance } from "../../../lib/remote/run/provenance.ts";
-import { hasFilesAt } from "../../../lib/remote/run/safe_move.ts";
+import { readProvenance } from "../../../lib/results/provenance.ts";
+import { hasFilesAt } from "../../../lib/results/safe_move.ts";
 import { withFolder } from "../../support/condition.ts";
 import { edit, Laptop, posesIn, savePoses, tableIn, write } from "../study/study_scene.ts";
 

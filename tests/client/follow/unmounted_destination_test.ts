@@ -8,7 +8,7 @@ import { VideoFolder } from "../../../lib/client/follow/video_folder.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { describeFolder } from "../../../lib/files/transfer/file_digest.ts";
 import { type FolderMark, markFolder } from "../../../lib/os/mount_point.ts";
-import { ResultFolder } from "../../../lib/remote/run/result_folder.ts";
+import { ResultFolder } from "../../../lib/results/result_folder.ts";
 import { INFO } from "../../keeper/core/tasks.ts";
 import { needsRoot } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";

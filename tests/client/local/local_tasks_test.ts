@@ -7,7 +7,7 @@ import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { instant } from "../../../lib/base/time.ts";
 import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
-import { ResultFolder } from "../../../lib/remote/run/result_folder.ts";
+import { ResultFolder } from "../../../lib/results/result_folder.ts";
 import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";

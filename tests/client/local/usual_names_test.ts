@@ -10,8 +10,8 @@ import { predictCall } from "../../../lib/drop_in/predict_call.ts";
 import { PreviewFolder } from "../../../lib/drop_in/preview_folder.ts";
 import { describeFolder, sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { jobIdSchema, peerIdSchema } from "../../../lib/protocol/name/name.ts";
-import { readProvenance, saveProvenance } from "../../../lib/remote/run/provenance.ts";
-import { ResultFolder } from "../../../lib/remote/run/result_folder.ts";
+import { readProvenance, saveProvenance } from "../../../lib/results/provenance.ts";
+import { ResultFolder } from "../../../lib/results/result_folder.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const NO_FILES = { files: [] };

@@ -4,7 +4,7 @@ import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
-import type { Provenance } from "../../../lib/remote/run/provenance.ts";
+import type { Provenance } from "../../../lib/results/provenance.ts";
 import { withFolder } from "../../support/condition.ts";
 
 Deno.test("a video's exports are listed, and no other file that its record names", () =>

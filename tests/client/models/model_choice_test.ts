@@ -18,14 +18,15 @@ import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import type { NoteKind } from "../../../lib/base/note.ts";
 import { modelTableLines } from "../../../lib/cli/view/model_table.ts";
-import { NO_PROGRESS, type TrainingOutcome } from "../../../lib/remote/core/job_state.ts";
+import { NO_PROGRESS } from "../../../lib/remote/core/job_state.ts";
+import type { TrainingOutcome } from "../../../lib/protocol/job/training_outcome.ts";
 import type { JobRecord } from "../../../lib/remote/run/job_records.ts";
 import { JobRecords } from "../../../lib/remote/run/job_records.ts";
 import {
   readModelProvenance,
   type RequestInfo,
   saveProvenance,
-} from "../../../lib/remote/run/provenance.ts";
+} from "../../../lib/results/provenance.ts";
 import { describeRequest, RequestComparison } from "../../../lib/remote/run/request_info.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { resultsDigest } from "../../../lib/keeper/task_order.ts";

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { reviewJob } from "../../../lib/client/review/job_review.ts";
 import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
-import type { RequestInfo } from "../../../lib/remote/run/provenance.ts";
+import type { RequestInfo } from "../../../lib/results/provenance.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { reviewWarnings } from "../../../lib/planning/further_labels.ts";
 import { countPredictions } from "../../../lib/sleap/labels/prediction_count.ts";

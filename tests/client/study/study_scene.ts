@@ -29,7 +29,7 @@ import { exportStudy } from "../../../lib/client/tables/study_export.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { csvCell } from "../../../lib/text/csv.ts";
-import { saveProvenance } from "../../../lib/remote/run/provenance.ts";
+import { saveProvenance } from "../../../lib/results/provenance.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { newJobId } from "../../../lib/os/random_ids.ts";
 import { filesToExport } from "../../../lib/planning/export_files.ts";

@@ -8,7 +8,7 @@ import { lastDownload } from "../../../lib/client/tasks/last_download.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { jobIdSchema, peerIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { JobRecords } from "../../../lib/remote/run/job_records.ts";
-import { ResultFolder } from "../../../lib/remote/run/result_folder.ts";
+import { ResultFolder } from "../../../lib/results/result_folder.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const JOB = jobIdSchema.parse("job-one11111");

@@ -4,7 +4,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { withProgress } from "../../../lib/client/view/active_runs.ts";
 import { modelName } from "../../../lib/client/view/job_names.ts";
 import type { TaskView } from "../../../lib/client/view/task_view.ts";
-import type { RequestInfo } from "../../../lib/remote/run/provenance.ts";
+import type { RequestInfo } from "../../../lib/results/provenance.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { INFO } from "../../keeper/core/tasks.ts";
 

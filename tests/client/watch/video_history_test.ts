@@ -9,7 +9,7 @@ import { unsavedVideos } from "../../../lib/client/watch/unsaved_jobs.ts";
 import { VideoHistory, type VideoNeed } from "../../../lib/client/watch/video_history.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
-import type { Provenance } from "../../../lib/remote/run/provenance.ts";
+import type { Provenance } from "../../../lib/results/provenance.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";

@@ -7,7 +7,7 @@ import { Failure } from "../../../lib/base/failure.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { JobState } from "../../../lib/remote/core/job_state.ts";
 import { downloadedResults, driveJob } from "../../../lib/remote/run/job_driver.ts";
-import { ResultFolder } from "../../../lib/remote/run/result_folder.ts";
+import { ResultFolder } from "../../../lib/results/result_folder.ts";
 import { Session } from "../../../lib/remote/room/session.ts";
 import { describeFolder } from "../../../lib/files/transfer/file_digest.ts";
 import { FileSender } from "../../../lib/files/transfer/file_sender.ts";

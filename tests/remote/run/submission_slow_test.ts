@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
-import { readProvenance } from "../../../lib/remote/run/provenance.ts";
+import { readProvenance } from "../../../lib/results/provenance.ts";
 import { describeFolder } from "../../../lib/files/transfer/file_digest.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";

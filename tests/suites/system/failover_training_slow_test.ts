@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { stdout } from "node:process";
 import { PROVENANCE_NAME } from "../../../lib/sleap/runner/result_files.ts";
-import { readProvenance } from "../../../lib/remote/run/provenance.ts";
+import { readProvenance } from "../../../lib/results/provenance.ts";
 import { JobCopy } from "../../../lib/keeper/job_copy.ts";
 import { TrainingLogParser } from "../../../lib/sleap/runner/training_log.ts";
 import { lacks } from "../../requirements.ts";

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { z } from "zod";
-import { trackingRecord } from "../../../lib/remote/run/provenance.ts";
+import { trackingRecord } from "../../../lib/results/provenance.ts";
 import type { Line, Program } from "../../../lib/demo/lab/program.ts";
 import { freeBytes } from "../../../lib/os/disk_space.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";

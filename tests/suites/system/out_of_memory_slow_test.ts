@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { readProvenance } from "../../../lib/remote/run/provenance.ts";
+import { readProvenance } from "../../../lib/results/provenance.ts";
 import type { Line, Program } from "../../../lib/demo/lab/program.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";

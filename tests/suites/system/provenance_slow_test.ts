@@ -6,7 +6,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type Provenance, readProvenance } from "../../../lib/remote/run/provenance.ts";
+import { type Provenance, readProvenance } from "../../../lib/results/provenance.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { SOFTWARE_VERSION } from "../../../lib/protocol/name/version.ts";
 import { HANG_MS } from "./harness/condition.ts";

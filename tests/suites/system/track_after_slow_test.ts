@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { readProvenance } from "../../../lib/remote/run/provenance.ts";
+import { readProvenance } from "../../../lib/results/provenance.ts";
 import type { Program } from "../../../lib/demo/lab/program.ts";
 import { HANG_MS } from "./harness/condition.ts";
 import { predictedPoints } from "./harness/predicted_points.ts";

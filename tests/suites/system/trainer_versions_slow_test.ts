@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
-import { readProvenance } from "../../../lib/remote/run/provenance.ts";
+import { readProvenance } from "../../../lib/results/provenance.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import {

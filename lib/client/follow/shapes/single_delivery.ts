@@ -1,7 +1,7 @@
 /** Delivers a job that is not split, or one task of a larger job. */
 
 import type { SubmissionEvent } from "../../../remote/run/event.ts";
-import type { RequestInfo } from "../../../remote/run/provenance.ts";
+import type { RequestInfo } from "../../../results/provenance.ts";
 import type { FollowResult } from "../../view/follow_result.ts";
 import type { SubmittedTask } from "../../view/submission_record.ts";
 import type { TaskDriver, TaskOutcome } from "../task_driver.ts";

@@ -4,7 +4,7 @@ import { Failure, isCancellation } from "../../../base/failure.ts";
 import type { JobId } from "../../../base/id.ts";
 import type { SubmissionEvent } from "../../../remote/run/event.ts";
 import type { FinishedRun } from "../../../remote/run/following.ts";
-import type { RequestInfo } from "../../../remote/run/provenance.ts";
+import type { RequestInfo } from "../../../results/provenance.ts";
 import { wasStopped } from "../../../keeper/core/job_summary.ts";
 import type { KeptTask } from "../../../keeper/core/task_decision.ts";
 import { isFinished, type Task, taskState } from "../../../keeper/core/task_record.ts";

@@ -4,7 +4,7 @@ import { Failure } from "../../../base/failure.ts";
 import type { JobId } from "../../../base/id.ts";
 import type { ProgressWatcher } from "../../../remote/run/event.ts";
 import type { FinishedRun } from "../../../remote/run/following.ts";
-import type { RequestInfo } from "../../../remote/run/provenance.ts";
+import type { RequestInfo } from "../../../results/provenance.ts";
 import { taskState } from "../../../keeper/core/task_record.ts";
 import type { TaskState } from "../../../protocol/job/task.ts";
 import { knownTasks } from "../../tasks/job_tasks.ts";

@@ -1,7 +1,7 @@
 /** Describes the models on this computer, joins the two steps of a pair, and says which are unusable. */
 
 import type { JobId } from "../../../base/id.ts";
-import type { TrainingOutcome } from "../../../remote/core/job_state.ts";
+import type { TrainingOutcome } from "../../../protocol/job/training_outcome.ts";
 import { areSameStage, isSecondStep } from "../../../sleap/config/model_pipeline.ts";
 import {
   missedFilesWarnings,

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { basename, join } from "node:path";
-import { readProvenance } from "../../../../lib/remote/run/provenance.ts";
+import { readProvenance } from "../../../../lib/results/provenance.ts";
 import { ConfigError, connect, type Job, UsageError } from "../../../../mod.ts";
 import { predictedPoints } from "./predicted_points.ts";
 

@@ -3,17 +3,17 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
-import { requireNewFolder } from "../../../lib/cli/job/job_option.ts";
+import { requireNewFolder } from "../../lib/cli/job/job_option.ts";
 import {
   readProvenance,
   requestFactsSchema,
   saveProvenance,
-} from "../../../lib/remote/run/provenance.ts";
-import { moveIfAbsent, saveWithoutOverwriting } from "../../../lib/remote/run/safe_move.ts";
-import { replaceText, withStagingFile } from "../../../lib/remote/run/staging_file.ts";
-import { namesIn } from "../../../lib/os/folder_content.ts";
-import { jobIdSchema, peerIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
-import { withFolder } from "../../support/condition.ts";
+} from "../../lib/results/provenance.ts";
+import { moveIfAbsent, saveWithoutOverwriting } from "../../lib/results/safe_move.ts";
+import { replaceText, withStagingFile } from "../../lib/results/staging_file.ts";
+import { namesIn } from "../../lib/os/folder_content.ts";
+import { jobIdSchema, peerIdSchema, sha256Schema } from "../../lib/protocol/name/name.ts";
+import { withFolder } from "../support/condition.ts";
 
 Deno.test("a text is saved once, under the first name that is free or has the same content", () =>
   withFolder(async (folder) => {

@@ -5,10 +5,10 @@
 
 import { createHash, randomUUID } from "node:crypto";
 import { basename, dirname, join } from "node:path";
-import { SILENT_LOG } from "../../base/log.ts";
-import { removeTemporary } from "../../os/file_removal.ts";
-import { flushTree } from "../../os/platform/flushing.ts";
-import { renamePath } from "../../os/platform/renaming.ts";
+import { SILENT_LOG } from "../base/log.ts";
+import { removeTemporary } from "../os/file_removal.ts";
+import { flushTree } from "../os/platform/flushing.ts";
+import { renamePath } from "../os/platform/renaming.ts";
 
 /** An attempt is lost only when another writer finishes, so this many can write a file at once. */
 const ATTEMPTS_MAX = 16;

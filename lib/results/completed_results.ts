@@ -1,8 +1,8 @@
 /** Removes the partial results that a resumed prediction has replaced. */
 
 import { basename, dirname, join } from "node:path";
-import { pathExistsSync } from "../../os/disk/existence.ts";
-import { removeIfPresent } from "../../os/file_removal.ts";
+import { pathExistsSync } from "../os/disk/existence.ts";
+import { removeIfPresent } from "../os/file_removal.ts";
 import { readProvenance, type RequestInfo } from "./provenance.ts";
 import type { SavedResults } from "./result_folder.ts";
 import { hasFilesAt } from "./safe_move.ts";

@@ -2,21 +2,21 @@
 
 import { basename, dirname, join, posix } from "node:path";
 import { z } from "zod";
-import { errorMessage } from "../../base/error_message.ts";
-import { Failure } from "../../base/failure.ts";
-import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
-import { readText, TextFileError } from "../../os/disk/text_file.ts";
-import type { FileEntry } from "../../protocol/job/manifest.ts";
-import { jobOfRunId } from "../../protocol/job/run.ts";
-import { type StageOutcome, stageOutcomesSchema } from "../../protocol/job/stage_outcome.ts";
-import { compiledForMany, decodeJson } from "../../protocol/decoding/decode.ts";
-import { kindTraits } from "../../protocol/job/job_kind.ts";
-import type { Properties } from "../../protocol/worker/worker.ts";
-import { overlapSchema } from "../../sleap/labels/core/validation_overlap.ts";
-import { readLastEpoch } from "../../sleap/labels/model_log.ts";
-import type { ResultFiles } from "../../sleap/labels/result_text.ts";
-import { readWarnings } from "../../sleap/labels/result_warnings.ts";
-import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { errorMessage } from "../base/error_message.ts";
+import { Failure } from "../base/failure.ts";
+import { isJobId, type JobId, type PeerId } from "../base/id.ts";
+import { readText, TextFileError } from "../os/disk/text_file.ts";
+import type { FileEntry } from "../protocol/job/manifest.ts";
+import { jobOfRunId } from "../protocol/job/run.ts";
+import { type StageOutcome, stageOutcomesSchema } from "../protocol/job/stage_outcome.ts";
+import { compiledForMany, decodeJson } from "../protocol/decoding/decode.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
+import type { Properties } from "../protocol/worker/worker.ts";
+import { overlapSchema } from "../sleap/labels/core/validation_overlap.ts";
+import { readLastEpoch } from "../sleap/labels/model_log.ts";
+import type { ResultFiles } from "../sleap/labels/result_text.ts";
+import { readWarnings } from "../sleap/labels/result_warnings.ts";
+import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
 import {
   isExportedFile,
   isPartialPredictions,
@@ -26,9 +26,9 @@ import {
   MODEL_LOG_NAME,
   PROVENANCE_NAME,
   provenancePathOf,
-} from "../../sleap/runner/result_files.ts";
-import { reductionsIn, type ReportedOutcomes } from "../../sleap/runner/warning_outcome.ts";
-import { type TrainingOutcome, trainingOutcomeSchema } from "../core/job_state.ts";
+} from "../sleap/runner/result_files.ts";
+import { reductionsIn, type ReportedOutcomes } from "../sleap/runner/warning_outcome.ts";
+import { type TrainingOutcome, trainingOutcomeSchema } from "../protocol/job/training_outcome.ts";
 import { saveWithoutOverwriting } from "./safe_move.ts";
 import { replaceText } from "./staging_file.ts";
 
@@ -241,7 +241,7 @@ export async function saveProvenance(
 async function originOf(folder: string, files: readonly FileEntry[]): Promise<{ origin?: string }> {
   const predictions = files.find(({ path }) => isPredictionsFile(path));
   if (predictions === undefined) return {};
-  const { borrowResultReader } = await import("../../sleap/labels/result_reader.ts");
+  const { borrowResultReader } = await import("../sleap/labels/result_reader.ts");
   await using reader = borrowResultReader();
   try {
     const { origin } = await reader.labels.outline(join(folder, predictions.path));

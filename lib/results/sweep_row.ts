@@ -1,6 +1,6 @@
 /** One row of a sweep's table, with the names of the JSON output. */
 
-import type { Overlap } from "../../sleap/labels/core/validation_overlap.ts";
+import type { Overlap } from "../sleap/labels/core/validation_overlap.ts";
 
 /** A run of a sweep, and its quality on all its validation frames. Null if unknown. */
 export interface SweepRow {

@@ -1,8 +1,8 @@
 /** Maps the paths of a job's results to their paths in the output folder. */
 
 import { z } from "zod";
-import { nameKey } from "../../protocol/name/file_name.ts";
-import { decodeFileName } from "../../text/name_encoding.ts";
+import { nameKey } from "../protocol/name/file_name.ts";
+import { decodeFileName } from "../text/name_encoding.ts";
 
 /** Rules that replace a path prefix. The first match applies. */
 export const resultLayoutSchema = z.array(

@@ -2,16 +2,16 @@
 
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Failure } from "../../base/failure.ts";
-import { isSystemFile } from "../../base/system_file.ts";
-import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
-import { taggedPath } from "../../os/disk/tagged_path.ts";
-import { allNamesIn, infoIfPresent, unlessMissing } from "../../os/folder_content.ts";
-import { firstOccupant } from "../../os/folder_occupant.ts";
-import { flushNames, flushTree } from "../../os/platform/flushing.ts";
-import { tryHardLink } from "../../os/platform/links.ts";
-import { removePath } from "../../os/platform/removing.ts";
-import { renamePath } from "../../os/platform/renaming.ts";
+import { Failure } from "../base/failure.ts";
+import { isSystemFile } from "../base/system_file.ts";
+import { digestFile, sha256OfBytes } from "../files/transfer/file_digest.ts";
+import { taggedPath } from "../os/disk/tagged_path.ts";
+import { allNamesIn, infoIfPresent, unlessMissing } from "../os/folder_content.ts";
+import { firstOccupant } from "../os/folder_occupant.ts";
+import { flushNames, flushTree } from "../os/platform/flushing.ts";
+import { tryHardLink } from "../os/platform/links.ts";
+import { removePath } from "../os/platform/removing.ts";
+import { renamePath } from "../os/platform/renaming.ts";
 import { withStagingFile } from "./staging_file.ts";
 
 /** How long another process may take to fill a name that it has claimed. */

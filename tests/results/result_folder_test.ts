@@ -2,12 +2,12 @@
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { Failure } from "../../../lib/base/failure.ts";
-import { isJobId, type JobId } from "../../../lib/base/id.ts";
-import { ResultFolder } from "../../../lib/remote/run/result_folder.ts";
-import type { ResultLayout } from "../../../lib/remote/run/result_layout.ts";
-import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
-import { withFolder } from "../../support/condition.ts";
+import { Failure } from "../../lib/base/failure.ts";
+import { isJobId, type JobId } from "../../lib/base/id.ts";
+import { ResultFolder } from "../../lib/results/result_folder.ts";
+import type { ResultLayout } from "../../lib/results/result_layout.ts";
+import { sha256OfBytes } from "../../lib/files/transfer/file_digest.ts";
+import { withFolder } from "../support/condition.ts";
 
 const JOB = "job-results1";
 if (!isJobId(JOB)) throw new Error("Expected a job id");

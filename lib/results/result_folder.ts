@@ -11,20 +11,20 @@
  */
 
 import { basename, dirname, extname, join, relative, resolve } from "node:path";
-import { errorMessage } from "../../base/error_message.ts";
-import { Failure } from "../../base/failure.ts";
-import type { JobId } from "../../base/id.ts";
-import { type Log, SILENT_LOG } from "../../base/log.ts";
-import { isVisibleSync, mayExistSync, pathExistsSync } from "../../os/disk/existence.ts";
-import { type DiskErrorContext, explainDiskError } from "../../os/disk_space.ts";
-import { removeTemporary } from "../../os/file_removal.ts";
-import { unlessMissing } from "../../os/folder_content.ts";
-import { type FolderMark, markFolder, requireMounted } from "../../os/mount_point.ts";
-import { type FileLock, tryLockFile } from "../../os/platform/file_lock.ts";
-import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
-import { isSystemError } from "../../os/platform/platform.ts";
-import { removePath } from "../../os/platform/removing.ts";
-import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
+import { errorMessage } from "../base/error_message.ts";
+import { Failure } from "../base/failure.ts";
+import type { JobId } from "../base/id.ts";
+import { type Log, SILENT_LOG } from "../base/log.ts";
+import { isVisibleSync, mayExistSync, pathExistsSync } from "../os/disk/existence.ts";
+import { type DiskErrorContext, explainDiskError } from "../os/disk_space.ts";
+import { removeTemporary } from "../os/file_removal.ts";
+import { unlessMissing } from "../os/folder_content.ts";
+import { type FolderMark, markFolder, requireMounted } from "../os/mount_point.ts";
+import { type FileLock, tryLockFile } from "../os/platform/file_lock.ts";
+import { commonFolder, withSlashes } from "../os/platform/paths.ts";
+import { isSystemError } from "../os/platform/platform.ts";
+import { removePath } from "../os/platform/removing.ts";
+import type { FileEntry, Manifest } from "../protocol/job/manifest.ts";
 import type { Provenance } from "./provenance.ts";
 import { arrangeResults, type ResultLayout } from "./result_layout.ts";
 import { hasFilesAt, moveIfAbsent, requireEmpty } from "./safe_move.ts";
