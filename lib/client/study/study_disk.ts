@@ -9,12 +9,14 @@ import { ABSENT, present, type ReadResult, type Unknown, unknown } from "../../b
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
 import { unknownAfter } from "../../os/disk/probe.ts";
+import { readFully } from "../../os/file_bytes.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { nextProvenanceSchema } from "../../results/provenance.ts";
 import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { ResultReader } from "../../sleap/labels/result_reader.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { hdf5Bytes, isHdf5, SIGNATURE_BYTES } from "../../sleap/labels/training_package/signature.ts";
 import type { KnownPrediction, KnownPredictions } from "../local/known_predictions.ts";
 import { FOLDER_RECORD, spellingKey } from "./core/file_names.ts";
 import type { StudyJob } from "./core/job_record.ts";
@@ -254,11 +256,19 @@ export class StudyDisk implements AsyncDisposable {
     read: (labels: Labels) => Promise<CachedFact<Name>>,
   ): Read<CachedFact<Name>> {
     return this.#cached(path, name, async () => {
-      // The reader's refusal would not tell a denied file from a damaged one.
-      (await Deno.open(path)).close();
+      await requireWhole(path);
       return await read(await this.labels());
     });
   }
+}
+
+/** The reader would not tell a denied file from a damaged one, and has to restart after each of those. */
+async function requireWhole(path: string): Promise<void> {
+  using file = await Deno.open(path);
+  const head = new Uint8Array(SIGNATURE_BYTES);
+  await readFully(file, head);
+  const { size } = await file.stat();
+  if (isHdf5(head) && size < (hdf5Bytes(head) ?? 0)) throw new LabelsRefused(`${path} is incomplete`);
 }
 
 async function listFolder(path: string): Promise<Listing> {
