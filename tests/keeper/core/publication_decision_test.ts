@@ -89,6 +89,19 @@ Deno.test("publication: a withdrawal deletes the files, fails waiting tasks, and
   deepEqual(offers(bench), [["record", B.peer_id]]);
 });
 
+Deno.test("publication: a backup leaves the failure to the first keeper, which may have started a run", () => {
+  const { holders } = published([[A, "inputs"], [B, "inputs"]]).record;
+  const bench = new SchedulerBench(B.peer_id, [
+    published([[A, "record"], [B, "record"]], { request: "cancel" }),
+    task({ holders }, { after: [ID] }),
+  ], [A, B]);
+  bench.wait(INFO.grace_ms);
+  equal(taskState(bench.task), "queued");
+  bench.workers = [B];
+  bench.wait(2 * INFO.grace_ms);
+  deepEqual([taskState(bench.task), bench.begun("start")], ["failed", []]);
+});
+
 Deno.test("publication: a leaving worker waits until one that stays knows of a withdrawal", () => {
   const withdrawn = published([[A, "record"]], { request: "cancel" });
   const bench = new SchedulerBench(A.peer_id, [withdrawn], [A]);
