@@ -21,6 +21,7 @@ jobs:
         part:
           - gui
           - installs
+          - compat
           - newcomer
           - root
           - other-user
@@ -41,6 +42,8 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          fetch-depth: ${{ matrix.part != 'compat' && 1 || 0 }}
       - uses: ./.github/actions/run-ci
         with:
           command: .ci/full nightly ${{ matrix.part }}

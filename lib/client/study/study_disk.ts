@@ -16,7 +16,11 @@ import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { ResultReader } from "../../sleap/labels/result_reader.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
-import { hdf5Bytes, isHdf5, SIGNATURE_BYTES } from "../../sleap/labels/training_package/signature.ts";
+import {
+  hdf5Bytes,
+  isHdf5,
+  SIGNATURE_BYTES,
+} from "../../sleap/labels/training_package/signature.ts";
 import type { KnownPrediction, KnownPredictions } from "../local/known_predictions.ts";
 import { FOLDER_RECORD, spellingKey } from "./core/file_names.ts";
 import type { StudyJob } from "./core/job_record.ts";
@@ -268,7 +272,9 @@ async function requireWhole(path: string): Promise<void> {
   const head = new Uint8Array(SIGNATURE_BYTES);
   await readFully(file, head);
   const { size } = await file.stat();
-  if (isHdf5(head) && size < (hdf5Bytes(head) ?? 0)) throw new LabelsRefused(`${path} is incomplete`);
+  if (isHdf5(head) && size < (hdf5Bytes(head) ?? 0)) {
+    throw new LabelsRefused(`${path} is incomplete`);
+  }
 }
 
 async function listFolder(path: string): Promise<Listing> {

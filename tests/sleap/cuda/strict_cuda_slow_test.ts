@@ -9,6 +9,7 @@ import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 import { SleapNnLab } from "../../suites/system/harness/sleap_nn_lab.ts";
 import { endsWith } from "../../suites/system/harness/stage.ts";
 import { withFolder } from "../../support/condition.ts";
+import { fullSizeTest } from "../../support/test_size.ts";
 import DRIVER from "./nvidia_smi.sh" with { type: "text" };
 import DEVICE from "./strict_cuda.py" with { type: "text" };
 import HOOK from "./strict_hook.py" with { type: "text" };
@@ -55,7 +56,7 @@ Deno.test(
     }),
 );
 
-Deno.test("strict CUDA: a worker in its sandbox", options, async (test) => {
+fullSizeTest({ name: "strict CUDA: a worker in its sandbox", ...options }, async (test) => {
   await using room = await SleapNnLab.open();
   const bin = await installStrictDevice(room.path("strict"));
   const worker = room.lab.start(

@@ -16,6 +16,7 @@ import { reviewSwaps } from "../../../lib/client/review/swap_review.ts";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
 import { Program } from "../../../lib/demo/lab/program.ts";
 import { fixture } from "../../fixtures/fixture.ts";
+import { IS_FULL } from "../../support/test_size.ts";
 import { eventually, LONG_HANG_MS } from "../system/harness/condition.ts";
 import { slowTraining } from "../system/harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "../system/harness/stage.ts";
@@ -149,23 +150,26 @@ trial("closing: both models arrive after SLEAP is closed and killed", "stand-in"
   for (const log of logs()) equal((await Deno.readTextFile(log)).trim().split("\n").length, 41);
 });
 
-trial("quitting: a prediction outlives SLEAP", "stand-in", async ({ stage, play }) => {
-  const gui = play("quitting");
-  await passes(gui);
-  const { job } = await heard(gui, "passed");
-  equal(await stateOf(stage, job), "running");
-  await endsWith(stage.lab.start(["cancel", String(job)]), 0);
-});
+// The short form closes SLEAP once, above, and `tests/python/gui_jobs.py` has the offer to run locally.
+if (IS_FULL) {
+  trial("quitting: a prediction outlives SLEAP", "stand-in", async ({ stage, play }) => {
+    const gui = play("quitting");
+    await passes(gui);
+    const { job } = await heard(gui, "passed");
+    equal(await stateOf(stage, job), "running");
+    await endsWith(stage.lab.start(["cancel", String(job)]), 0);
+  });
 
-trial("unreachable: SLEAP offers to run locally", "stand-in", async ({ stage, play }) => {
-  const gui = play("unreachable");
-  await heard(gui, "trained");
-  // If only the server is down, jobs still reach previously seen workers.
-  await Promise.all(stage.lab.workers.map(({ program }) => program.end()));
-  await stage.lab.killServer();
-  await Deno.writeTextFile(join(stage.folder, "room_stopped"), "");
-  await passes(gui);
-});
+  trial("unreachable: SLEAP offers to run locally", "stand-in", async ({ stage, play }) => {
+    const gui = play("unreachable");
+    await heard(gui, "trained");
+    // If only the server is down, jobs still reach previously seen workers.
+    await Promise.all(stage.lab.workers.map(({ program }) => program.end()));
+    await stage.lab.killServer();
+    await Deno.writeTextFile(join(stage.folder, "room_stopped"), "");
+    await passes(gui);
+  });
+}
 
 trial("installed: an unknown version asks first", "stand-in", async ({ stage, project, play }) => {
   // A second environment that sees SLEAP's packages, so that SLEAP's own is not changed.

@@ -11,7 +11,7 @@ import { z } from "zod";
 import { STAND_IN_NAMES } from "../../../lib/cli/dispatch.ts";
 import { Program } from "../../../lib/demo/lab/program.ts";
 import { shellWords } from "../../../lib/sleap/runner/exported_prediction.ts";
-import { IS_FULL, sized } from "../../support/test_size.ts";
+import { IS_FULL, sampled, sized } from "../../support/test_size.ts";
 import { LONG_HANG_MS } from "../system/harness/condition.ts";
 import { configFor } from "../system/harness/models.ts";
 import { endsWith, onStage, type Stage } from "../system/harness/stage.ts";
@@ -243,11 +243,14 @@ trial("scripts: sleap-track writes the same poses and tracks", async (scripts, t
     match(stdout, /"n_processed": 30, "n_total": 30/);
   });
   await test.step("mistakes end with the same exit codes", async () => {
-    await scripts.both(`sleap-track videos/missing.mp4 ${PAIR}`, 1);
-    await scripts.both(`sleap-track videos/tank.mp4 ${PAIR} --tracking.kf_node_indices 0,1`, 2);
-    await scripts.both(`sleap-track videos/tank.mp4 ${PAIR} --batch_size many`, 2);
-    await scripts.both("sleap-train centroid.yaml missing.slp", 1);
-    await scripts.both("sleap-train", 2);
+    const mistakes = [
+      [`sleap-track videos/missing.mp4 ${PAIR}`, 1],
+      [`sleap-track videos/tank.mp4 ${PAIR} --tracking.kf_node_indices 0,1`, 2],
+      [`sleap-track videos/tank.mp4 ${PAIR} --batch_size many`, 2],
+      ["sleap-train centroid.yaml missing.slp", 1],
+      ["sleap-train", 2],
+    ] as const;
+    for (const [line, code] of sampled(mistakes, 4)) await scripts.both(line, code);
   });
   await test.step("help and local runs go to the real program", async () => {
     match((await scripts.room("sleap-track --help")).stdout, /--tracking\.of_max_levels/);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { RoomOwner } from "../../../lib/remote/room/room_owner.ts";
 import { Program } from "../../../lib/demo/lab/program.ts";
 import { encodeInvite } from "../../../lib/protocol/signal/invite.ts";
+import { fullSizeTest } from "../../support/test_size.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import {
   cameHome,
@@ -91,44 +92,47 @@ Deno.test("a keeper drops the job of a removed member", () =>
     );
   }));
 
-Deno.test("Ctrl-C at a drop-in whose worker has just died stops the next run", () =>
-  onStage("auto", async (stage) => {
-    const trainer = [...await slowTrainer(stage), "--untried"];
-    const workers = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
-    const { executable, leading } = programCommand();
-    const bin = join(stage.folder, "links", "sleap-nn");
-    await Deno.mkdir(join(stage.folder, "links"));
-    await Deno.symlink(executable, bin);
-    await slowTraining(stage, 1);
-    const labels = `data_config.train_labels_path=[${await stage.package()}]`;
-    const args = [
-      ...leading,
-      "train",
-      "--config-name",
-      "config",
-      labels,
-      "trainer_config.max_epochs=9000",
-    ];
-    const training = new Program({ bin, args, env: stage.lab.environment, cwd: stage.folder });
-    try {
-      const first = await eventually(
-        "a trainer",
-        () =>
-          training.text.stdout.includes("Epoch 1")
-            ? workers.find(({ program }) => program.text.stderr.includes("Training started"))
-            : undefined,
-        HANG_MS,
-      );
-      killMachine(stage, first);
-      training.signal("SIGINT");
-      equal((await training.exited(HANG_MS)).signal, "SIGINT");
-      match(training.text.stderr, /Asking the worker to stop \S+/);
-      ok(workers.some(({ program }) => program.text.stderr.includes("job_restarting")));
-      match(training.text.stderr, /Saved /);
-    } finally {
-      training.signal("SIGKILL");
-    }
-  }));
+fullSizeTest(
+  { name: "Ctrl-C at a drop-in whose worker has just died stops the next run" },
+  () =>
+    onStage("auto", async (stage) => {
+      const trainer = [...await slowTrainer(stage), "--untried"];
+      const workers = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
+      const { executable, leading } = programCommand();
+      const bin = join(stage.folder, "links", "sleap-nn");
+      await Deno.mkdir(join(stage.folder, "links"));
+      await Deno.symlink(executable, bin);
+      await slowTraining(stage, 1);
+      const labels = `data_config.train_labels_path=[${await stage.package()}]`;
+      const args = [
+        ...leading,
+        "train",
+        "--config-name",
+        "config",
+        labels,
+        "trainer_config.max_epochs=9000",
+      ];
+      const training = new Program({ bin, args, env: stage.lab.environment, cwd: stage.folder });
+      try {
+        const first = await eventually(
+          "a trainer",
+          () =>
+            training.text.stdout.includes("Epoch 1")
+              ? workers.find(({ program }) => program.text.stderr.includes("Training started"))
+              : undefined,
+          HANG_MS,
+        );
+        killMachine(stage, first);
+        training.signal("SIGINT");
+        equal((await training.exited(HANG_MS)).signal, "SIGINT");
+        match(training.text.stderr, /Asking the worker to stop \S+/);
+        ok(workers.some(({ program }) => program.text.stderr.includes("job_restarting")));
+        match(training.text.stderr, /Saved /);
+      } finally {
+        training.signal("SIGKILL");
+      }
+    }),
+);
 
 Deno.test("another member's worker gets no copy, and the lab's own does", () =>
   onStage("auto", async (stage) => {
@@ -165,11 +169,14 @@ Deno.test("`stop` between two runs stops the next one, and the model is download
     ok((await cameHome(train)).files.some(({ path }) => path.endsWith("best.ckpt")));
   }));
 
-Deno.test("`stop` says what to do when nobody restarts the job", () =>
-  onStage("auto", async (stage) => {
-    const { first, second, train, jobId } = await inHeldTraining(stage);
-    await train.end();
-    for (const worker of [second, first]) killMachine(stage, worker);
-    const { stderr } = await endsWith(onLaptop(stage, "stop", jobId), 7, HANG_MS);
-    match(stderr, /To restart it, run `sleap-rtc follow \S+`/);
-  }));
+fullSizeTest(
+  { name: "`stop` says what to do when nobody restarts the job" },
+  () =>
+    onStage("auto", async (stage) => {
+      const { first, second, train, jobId } = await inHeldTraining(stage);
+      await train.end();
+      for (const worker of [second, first]) killMachine(stage, worker);
+      const { stderr } = await endsWith(onLaptop(stage, "stop", jobId), 7, HANG_MS);
+      match(stderr, /To restart it, run `sleap-rtc follow \S+`/);
+    }),
+);

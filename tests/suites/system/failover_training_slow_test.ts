@@ -97,38 +97,41 @@ proof("alone: the laptop keeps the checkpoints, and restarts the job later", asy
   return resumed;
 });
 
-proof("twice: the keeper takes the job and dies too", async (stage) => {
-  const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
-  train.signal("SIGINT");
-  await copied(copyFolder(stage, jobId, second), 10);
-  const third = await startWorker(stage, "c");
-  killMachine(stage, first);
-  await pathExists(join(await secondRunFolder(stage, second, jobId), "events.jsonl"), true);
-  await copied(copyFolder(stage, jobId, third), 10);
-  const journal = join(copyFolder(stage, jobId, third), "..", "..", "tasks", `${jobId}.jsonl`);
-  const knowsRun = async () =>
-    (await Deno.readTextFile(journal)).includes(`"number":2`) || undefined;
-  await pathExists(journal, true);
-  await eventually("a second keeper that knows of run 2", knowsRun, HANG_MS);
-  killMachine(stage, second);
-  await letEnd();
-  const { resumed, worker } = await cameHome(onLaptop(stage, "follow", jobId));
-  assert.deepEqual([worker, resumed.run, resumed.epochs], [third.peerId, 3, 10]);
-  return resumed;
-});
-
-proof(
-  "majority lost: two of three machines die at once, and the keeper continues alone",
-  async (stage) => {
+// The simulators lose and freeze workers in these ways too.
+if (IS_FULL) {
+  proof("twice: the keeper takes the job and dies too", async (stage) => {
     const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
+    train.signal("SIGINT");
     await copied(copyFolder(stage, jobId, second), 10);
     const third = await startWorker(stage, "c");
-    await stage.lab.meshed([first, second, third], HANG_MS);
-    for (const worker of [first, third]) killMachine(stage, worker);
+    killMachine(stage, first);
+    await pathExists(join(await secondRunFolder(stage, second, jobId), "events.jsonl"), true);
+    await copied(copyFolder(stage, jobId, third), 10);
+    const journal = join(copyFolder(stage, jobId, third), "..", "..", "tasks", `${jobId}.jsonl`);
+    const knowsRun = async () =>
+      (await Deno.readTextFile(journal)).includes(`"number":2`) || undefined;
+    await pathExists(journal, true);
+    await eventually("a second keeper that knows of run 2", knowsRun, HANG_MS);
+    killMachine(stage, second);
     await letEnd();
-    return (await cameHome(train)).resumed;
-  },
-);
+    const { resumed, worker } = await cameHome(onLaptop(stage, "follow", jobId));
+    assert.deepEqual([worker, resumed.run, resumed.epochs], [third.peerId, 3, 10]);
+    return resumed;
+  });
+
+  proof(
+    "majority lost: two of three machines die at once, and the keeper continues alone",
+    async (stage) => {
+      const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
+      await copied(copyFolder(stage, jobId, second), 10);
+      const third = await startWorker(stage, "c");
+      await stage.lab.meshed([first, second, third], HANG_MS);
+      for (const worker of [first, third]) killMachine(stage, worker);
+      await letEnd();
+      return (await cameHome(train)).resumed;
+    },
+  );
+}
 
 proof(
   "finished: the worker leaves with the results, and `follow` gets the keeper's copy",
@@ -202,18 +205,21 @@ proof(
   },
 );
 
-proof("frozen: the old worker wakes up, and ends its trainer", async (stage) => {
-  const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
-  await copied(copyFolder(stage, jobId, second), 10);
-  first.program.signal("SIGSTOP");
-  await pathExists(join(await secondRunFolder(stage, second, jobId), "events.jsonl"), true);
-  first.program.signal("SIGCONT");
-  await pathExists(join(runFolder(stage, first, jobId), "verdict.json"), true);
-  await letEnd();
-  const { resumed, worker } = await cameHome(train);
-  assert.equal(worker, second.peerId);
-  return resumed;
-});
+// The simulators lose and freeze workers in these ways too.
+if (IS_FULL) {
+  proof("frozen: the old worker wakes up, and ends its trainer", async (stage) => {
+    const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
+    await copied(copyFolder(stage, jobId, second), 10);
+    first.program.signal("SIGSTOP");
+    await pathExists(join(await secondRunFolder(stage, second, jobId), "events.jsonl"), true);
+    first.program.signal("SIGCONT");
+    await pathExists(join(runFolder(stage, first, jobId), "verdict.json"), true);
+    await letEnd();
+    const { resumed, worker } = await cameHome(train);
+    assert.equal(worker, second.peerId);
+    return resumed;
+  });
+}
 
 proof("cancelled between two runs: the job is not restarted", async (stage) => {
   const { first, second, train, jobId } = await inHeldTraining(stage);

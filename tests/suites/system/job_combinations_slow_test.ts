@@ -10,7 +10,7 @@ import { trackingRecord } from "../../../lib/results/provenance.ts";
 import type { Line, Program } from "../../../lib/demo/lab/program.ts";
 import { freeBytes } from "../../../lib/os/disk_space.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
-import { sampled } from "../../support/test_size.ts";
+import { fullSizeTest, sampled } from "../../support/test_size.ts";
 import { pairTrainer } from "../../web/pair_trainer.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { noisyPackage } from "./harness/copy_trainer.ts";
@@ -126,7 +126,9 @@ Deno.test("a pair on one worker: stop names the missing model, and stop --model 
     assert.deepEqual(totals, [[3, 4], [6, 6]]);
   }));
 
-Deno.test("a pair on two workers: both models report at once, and one model alone is a failure", () =>
+fullSizeTest({
+  name: "a pair on two workers: both models report at once, and one model alone is a failure",
+}, () =>
   onStage("auto", async (stage) => {
     const { pair, train } = await startPair(stage, ["a", "b"]);
     const release = await pair.hold("centroid");
@@ -224,30 +226,36 @@ Deno.test("a batch whose submitter was killed is cancelled, not succeeded, after
     assert.equal((await scene.predictedOn()).length, 6);
   }));
 
-Deno.test("a damaged result is downloaded from the other keeper", () =>
-  onStage("auto", async (stage) => {
-    const pair = await pairTrainer(stage);
-    const workers = await stage.workers(
-      ["a", "b"].map((name) => ({ name, trainer: pair.trainer })),
-    );
-    const release = await pair.hold("centroid");
-    const train = [
-      "train",
-      await stage.package(),
-      ...pair.configs.centroid,
-      "--output",
-      stage.results,
-    ];
-    const jobId = await detachAndLeave(onLaptop(stage, ...train, "--detach"));
-    await release();
-    const folders = workers.map((worker) => runFolder(stage, worker, jobId));
-    for (const folder of folders) await pathExists(join(folder, "verdict.json"), true);
-    const original = folders.find((folder) => existsSync(join(folder, "run"))) ?? "";
-    await Deno.writeFile(join(original, "output", "animal", "best.ckpt"), new Uint8Array(8));
-    await lastLine(onLaptop(stage, "follow", jobId));
-    assert.equal(await Deno.readTextFile(join(stage.results, "animal", "best.ckpt")), "weights\n");
-    await backgroundEnded(stage);
-  }));
+fullSizeTest(
+  { name: "a damaged result is downloaded from the other keeper" },
+  () =>
+    onStage("auto", async (stage) => {
+      const pair = await pairTrainer(stage);
+      const workers = await stage.workers(
+        ["a", "b"].map((name) => ({ name, trainer: pair.trainer })),
+      );
+      const release = await pair.hold("centroid");
+      const train = [
+        "train",
+        await stage.package(),
+        ...pair.configs.centroid,
+        "--output",
+        stage.results,
+      ];
+      const jobId = await detachAndLeave(onLaptop(stage, ...train, "--detach"));
+      await release();
+      const folders = workers.map((worker) => runFolder(stage, worker, jobId));
+      for (const folder of folders) await pathExists(join(folder, "verdict.json"), true);
+      const original = folders.find((folder) => existsSync(join(folder, "run"))) ?? "";
+      await Deno.writeFile(join(original, "output", "animal", "best.ckpt"), new Uint8Array(8));
+      await lastLine(onLaptop(stage, "follow", jobId));
+      assert.equal(
+        await Deno.readTextFile(join(stage.results, "animal", "best.ckpt")),
+        "weights\n",
+      );
+      await backgroundEnded(stage);
+    }),
+);
 
 Deno.test("a prediction has its training repeated if the only copy of the model is damaged", () =>
   onStage("auto", async (stage) => {
@@ -293,7 +301,9 @@ for (const damaged of sampled(["original", "backup"], 2)) {
     }));
 }
 
-Deno.test("provenance describes a video's worker even if the other keeper serves its results", () =>
+fullSizeTest({
+  name: "provenance describes a video's worker even if the other keeper serves its results",
+}, () =>
   onStage("auto", async (stage) => {
     const scene = await trackerScene(stage, ["t1.mp4", "t2.mp4"], 1);
     const workers = await stage.workers(
@@ -373,38 +383,41 @@ Deno.test("follow hands over a prediction that waits for a training and that the
     await backgroundEnded(stage);
   }));
 
-Deno.test("a video that is too large for every worker fails, wherever its model is", () =>
-  onStage("auto", async (stage) => {
-    const demo = ["--runner", "demo"];
-    const worker = await stage.worker("a", [...demo, "--inputs-max", "1MB"]);
-    const file = await stage.package(6);
-    const huge = join(stage.folder, "huge.pkg.slp");
-    await Deno.copyFile(file, huge);
-    await Deno.writeFile(huge, new Uint8Array(2_000_000), { append: true });
-    const track = (...args: string[]) => onLaptop(stage, "track", file, huge, ...demo, ...args);
-    const endsWithoutHuge = async (command: Program) => {
-      const { stdout } = await endsWith(command, 1, HANG_MS);
-      assert.match(stdout, /huge\.pkg\.slp.*too large for this worker/);
-      const predicted = command.lines.filter(({ event }) => event === "predicted");
-      assert.deepEqual(predicted.map(({ video }) => video), [file]);
-      const jobId = await jobIdOf(command, "submitted");
-      const journal = join(dirname(copyFolder(stage, "", worker)), "tasks", `${jobId}.jsonl`);
-      assert.match(await Deno.readTextFile(journal), /too large for this worker/);
-    };
-    const train = onLaptop(stage, "train", file, ...demo, "--epochs", "1", "--output", "model");
-    const trainingId = await jobIdOf(train);
-    // A model that has been downloaded would be uploaded like any other.
-    train.signal("SIGKILL");
-    await endsWithoutHuge(track("--after", trainingId, "--output", "followed"));
+fullSizeTest(
+  { name: "a video that is too large for every worker fails, wherever its model is" },
+  () =>
+    onStage("auto", async (stage) => {
+      const demo = ["--runner", "demo"];
+      const worker = await stage.worker("a", [...demo, "--inputs-max", "1MB"]);
+      const file = await stage.package(6);
+      const huge = join(stage.folder, "huge.pkg.slp");
+      await Deno.copyFile(file, huge);
+      await Deno.writeFile(huge, new Uint8Array(2_000_000), { append: true });
+      const track = (...args: string[]) => onLaptop(stage, "track", file, huge, ...demo, ...args);
+      const endsWithoutHuge = async (command: Program) => {
+        const { stdout } = await endsWith(command, 1, HANG_MS);
+        assert.match(stdout, /huge\.pkg\.slp.*too large for this worker/);
+        const predicted = command.lines.filter(({ event }) => event === "predicted");
+        assert.deepEqual(predicted.map(({ video }) => video), [file]);
+        const jobId = await jobIdOf(command, "submitted");
+        const journal = join(dirname(copyFolder(stage, "", worker)), "tasks", `${jobId}.jsonl`);
+        assert.match(await Deno.readTextFile(journal), /too large for this worker/);
+      };
+      const train = onLaptop(stage, "train", file, ...demo, "--epochs", "1", "--output", "model");
+      const trainingId = await jobIdOf(train);
+      // A model that has been downloaded would be uploaded like any other.
+      train.signal("SIGKILL");
+      await endsWithoutHuge(track("--after", trainingId, "--output", "followed"));
 
-    const detached = await lastLine(track("--after", trainingId, "--output", "away", "--detach"));
-    const why = await lastLine(onLaptop(stage, "why", String(detached["job_id"])));
-    assert.match(JSON.stringify(why["failures"]), /huge\.pkg\.slp.*too large for this worker/);
-    await backgroundEnded(stage);
+      const detached = await lastLine(track("--after", trainingId, "--output", "away", "--detach"));
+      const why = await lastLine(onLaptop(stage, "why", String(detached["job_id"])));
+      assert.match(JSON.stringify(why["failures"]), /huge\.pkg\.slp.*too large for this worker/);
+      await backgroundEnded(stage);
 
-    await lastLine(onLaptop(stage, "follow", trainingId));
-    await lastLine(onLaptop(stage, "models", "publish", "model", "--as", "flies-v1"));
-    await endsWithoutHuge(track("--model", "flies-v1", "--output", "published"));
-    // This computer starts the task itself, so it fails last.
-    await endsWithoutHuge(track("--model", "model", "--output", "local"));
-  }));
+      await lastLine(onLaptop(stage, "follow", trainingId));
+      await lastLine(onLaptop(stage, "models", "publish", "model", "--as", "flies-v1"));
+      await endsWithoutHuge(track("--model", "flies-v1", "--output", "published"));
+      // This computer starts the task itself, so it fails last.
+      await endsWithoutHuge(track("--model", "model", "--output", "local"));
+    }),
+);

@@ -8,6 +8,7 @@ import { PROGRESS_MARK, progressIn } from "../../../lib/sleap/runner/progress_li
 import { programArgs } from "../../../lib/sleap/runner/python_entry.ts";
 import { lacks } from "../../requirements.ts";
 import { PYTHON_SOURCES } from "../../support/python_sources.ts";
+import { fullSizeTest } from "../../support/test_size.ts";
 import { HANG_MS, waitFor } from "./harness/condition.ts";
 import { jobOf, longVideo, reached, run } from "./harness/long_prediction.ts";
 import { holdPaced, paceTracking, pythonOutput } from "./harness/paced_sleap_nn.ts";
@@ -298,29 +299,28 @@ Deno.test(
   },
 );
 
-Deno.test(
-  "e2e: a sleap-nn that has lost what our hook needs refuses a stop, and finishes",
-  options,
-  async () => {
-    await using lab = await SleapNnLab.open();
-    const model = await lab.usePacedTrainer(5_000);
-    const where = "import sleap_nn.inference.predictor as module; print(module.__file__)";
-    const module = await pythonOutput(join(dirname(lab.sleapNn), "python"), "-c", where);
-    await Deno.writeTextFile(module.trim(), "");
-    const video = await longVideo(lab, "long.mp4", 2_400);
-    await lab.addWorkers("gpu");
-    for (const shards of ["off", "2"]) {
-      const output = lab.path(`out-${shards}`);
-      const flags = ["--model", model, "--shards", shards, "--output", output, "--json"];
-      const command = lab.lab.start(["track", video, ...flags]);
-      {
-        using _slow = holdPaced(lab.sleapNn, "pace");
-        const jobId = await jobOf(command);
-        equal((await reached(command, "predicting", 0))["total"], null);
-        match((await run(lab, 6, "stop", jobId)).text, /its version of sleap-nn cannot end early/);
-      }
-      equal((await command.exited(HANG_MS)).code, 0);
-      equal((await lab.predictions(join(output, "predictions.slp")))[0]?.length, 2_400);
+fullSizeTest({
+  name: "e2e: a sleap-nn that has lost what our hook needs refuses a stop, and finishes",
+  ...options,
+}, async () => {
+  await using lab = await SleapNnLab.open();
+  const model = await lab.usePacedTrainer(5_000);
+  const where = "import sleap_nn.inference.predictor as module; print(module.__file__)";
+  const module = await pythonOutput(join(dirname(lab.sleapNn), "python"), "-c", where);
+  await Deno.writeTextFile(module.trim(), "");
+  const video = await longVideo(lab, "long.mp4", 2_400);
+  await lab.addWorkers("gpu");
+  for (const shards of ["off", "2"]) {
+    const output = lab.path(`out-${shards}`);
+    const flags = ["--model", model, "--shards", shards, "--output", output, "--json"];
+    const command = lab.lab.start(["track", video, ...flags]);
+    {
+      using _slow = holdPaced(lab.sleapNn, "pace");
+      const jobId = await jobOf(command);
+      equal((await reached(command, "predicting", 0))["total"], null);
+      match((await run(lab, 6, "stop", jobId)).text, /its version of sleap-nn cannot end early/);
     }
-  },
-);
+    equal((await command.exited(HANG_MS)).code, 0);
+    equal((await lab.predictions(join(output, "predictions.slp")))[0]?.length, 2_400);
+  }
+});

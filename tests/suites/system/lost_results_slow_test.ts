@@ -9,7 +9,7 @@ import { parentJobId } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { HANDED_OVER } from "../../../lib/worker/handover_report.ts";
 import { lacks } from "../../requirements.ts";
-import { sampled, sized } from "../../support/test_size.ts";
+import { fullSizeTest, sampled, sized } from "../../support/test_size.ts";
 import { eventually, HANG_MS, LONG_HANG_MS } from "./harness/condition.ts";
 import {
   cameHome,
@@ -135,7 +135,9 @@ for (const loss of sampled(["its folder", "the result's files"], 2)) {
     }));
 }
 
-Deno.test("e2e: a job whose results were lost can be cancelled, and does not run again", () =>
+fullSizeTest({
+  name: "e2e: a job whose results were lost can be cancelled, and does not run again",
+}, () =>
   onStage("auto", async (stage) => {
     const { worker, jobId } = await finishedOnOne(stage);
     await wipe(stage, worker, "a");
@@ -180,7 +182,8 @@ for (const names of sized([BATCH], [["a.mp4"], BATCH])) {
     }));
 }
 
-Deno.test("e2e: a damaged shard is predicted again, and the other is not", {
+fullSizeTest({
+  name: "e2e: a damaged shard is predicted again, and the other is not",
   ignore: lacks("sleap-io"),
 }, () =>
   onStage("auto", async (stage) => {

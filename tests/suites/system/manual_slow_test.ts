@@ -17,6 +17,7 @@ import {
 import { PAGES, ROOT } from "../docs/pages.ts";
 import { assertShown, isShown, MODEL_FIGURES, type Varying } from "../docs/shown_output.ts";
 import { lacks } from "../../requirements.ts";
+import { fullSizeTest } from "../../support/test_size.ts";
 import { HANG_MS, LONG_HANG_MS, waitFor } from "./harness/condition.ts";
 import { copyTrainer } from "./harness/copy_trainer.ts";
 import { allowOtherComputers } from "./harness/sandbox_consent.ts";
@@ -206,7 +207,9 @@ for (const [path, page] of PAGES) {
   });
 }
 
-Deno.test("e2e: the tutorial and its guides show what the real sleap-nn gives", {
+// It trains five models. `trainer/loop_slow_test.ts` takes the same steps with smaller ones.
+fullSizeTest({
+  name: "e2e: the tutorial and its guides show what the real sleap-nn gives",
   ignore: lacks("sleap-nn", "sleap-io", "movement"),
 }, async (test) => {
   await using lab = new Terminals();

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { readProvenance } from "../../../lib/results/provenance.ts";
 import { lacks } from "../../requirements.ts";
+import { fullSizeTest } from "../../support/test_size.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import {
   cameHome,
@@ -200,7 +201,8 @@ Deno.test("e2e: a training gets the version that wrote its inputs, and keeps it"
     });
   }));
 
-Deno.test("e2e: no job names a version of sleap-nn that was replaced under its worker", {
+fullSizeTest({
+  name: "e2e: no job names a version of sleap-nn that was replaced under its worker",
   ignore: Deno.build.os === "windows",
 }, (test) =>
   onStage("auto", async (stage) => {

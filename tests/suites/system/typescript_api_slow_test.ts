@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { sampled } from "../../support/test_size.ts";
+import { fullSizeTest } from "../../support/test_size.ts";
 import { sectionOutput } from "../docs/markdown.ts";
 import { assertShown } from "../docs/shown_output.ts";
 import { HANG_MS } from "./harness/condition.ts";
@@ -40,24 +40,27 @@ Deno.test("e2e: the documented example runs, and a second program controls jobs"
   }));
 
 // `deno test --doc` would run them all in one process, in which Deno 2.9.6 panics.
-Deno.test("e2e: the examples in the API's doc comments type-check and run", () =>
-  onStage("auto", async (stage) => {
-    await stage.worker("gpu");
-    await stage.package(6);
-    const scripts = ["mod.ts", "lib/api/contract.ts"]
-      .map((path) => Deno.readTextFileSync(new URL(path, ROOT)).replace(/^ *\* ?/gm, ""))
-      .flatMap((text) => text.match(/(?<=```ts\n).*?(?=```)/gs) ?? [])
-      .map((example, index) => {
-        const path = join(stage.folder, `example_${index}.ts`);
-        Deno.writeTextFileSync(path, example.replace(/[./]+(?=mod\.ts)/, ROOT.href));
-        return path;
-      });
-    assert.ok(scripts.length >= 8, `Found only ${scripts.length} examples`);
-    const deno = (command: string, ...args: string[]) => {
-      const words = [command, "--config", fileURLToPath(new URL("deno.json", ROOT)), ...args];
-      return endsWith(stage.lab.start(words, {}, undefined, Deno.execPath()), 0, HANG_MS);
-    };
-    await deno("check", ...scripts);
-    // Later examples use the model that the first one trains.
-    for (const script of sampled(scripts, 3)) await deno("run", "-A", script);
-  }));
+fullSizeTest(
+  { name: "e2e: the examples in the API's doc comments type-check and run" },
+  () =>
+    onStage("auto", async (stage) => {
+      await stage.worker("gpu");
+      await stage.package(6);
+      const scripts = ["mod.ts", "lib/api/contract.ts"]
+        .map((path) => Deno.readTextFileSync(new URL(path, ROOT)).replace(/^ *\* ?/gm, ""))
+        .flatMap((text) => text.match(/(?<=```ts\n).*?(?=```)/gs) ?? [])
+        .map((example, index) => {
+          const path = join(stage.folder, `example_${index}.ts`);
+          Deno.writeTextFileSync(path, example.replace(/[./]+(?=mod\.ts)/, ROOT.href));
+          return path;
+        });
+      assert.ok(scripts.length >= 8, `Found only ${scripts.length} examples`);
+      const deno = (command: string, ...args: string[]) => {
+        const words = [command, "--config", fileURLToPath(new URL("deno.json", ROOT)), ...args];
+        return endsWith(stage.lab.start(words, {}, undefined, Deno.execPath()), 0, HANG_MS);
+      };
+      await deno("check", ...scripts);
+      // Later examples use the model that the first one trains.
+      for (const script of scripts) await deno("run", "-A", script);
+    }),
+);

@@ -10,6 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Program } from "../../../../lib/demo/lab/program.ts";
 import { lacks } from "../../../requirements.ts";
 import { withFolder } from "../../../support/condition.ts";
+import { IS_FULL } from "../../../support/test_size.ts";
 import { eventually, HANG_MS } from "./condition.ts";
 import { longVideo } from "./long_prediction.ts";
 import { configFor } from "./models.ts";
@@ -186,13 +187,16 @@ Deno.test(
       labels: lab.path("one.pkg.slp"),
       longVideo: await longVideo(lab, "long.mp4", LONG_VIDEO_FRAMES),
     };
-    await test.step("sleap-nn", async () => {
-      const folder = lab.path("real");
-      await Deno.mkdir(folder);
-      // Its predictions use the model that the first training has left.
-      const model = join(folder, "training-SIGINT", "model");
-      await assertContract({ ...inputs, program: lab.sleapNn, folder, model });
-    });
+    // Its side of the contract changes only with its pinned version.
+    if (IS_FULL) {
+      await test.step("sleap-nn", async () => {
+        const folder = lab.path("real");
+        await Deno.mkdir(folder);
+        // Its predictions use the model that the first training has left.
+        const model = join(folder, "training-SIGINT", "model");
+        await assertContract({ ...inputs, program: lab.sleapNn, folder, model });
+      });
+    }
     await test.step("the paced stand-in", async () => {
       const model = await lab.usePacedTrainer(100);
       using _endless = holdPaced(lab.sleapNn, "training");

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { ALLOWED_PATHS } from "../../../../lib/sleap/runner/tracking_option.ts";
 import { lacks } from "../../../requirements.ts";
 import { PYTHON_SOURCES } from "../../../support/python_sources.ts";
-import { sized } from "../../../support/test_size.ts";
+import { fullSizeTest } from "../../../support/test_size.ts";
 import { PIPELINES, SleapNnLab } from "../harness/sleap_nn_lab.ts";
 
 const PROGRAM = join(import.meta.dirname ?? ".", "kept_model.py");
@@ -14,12 +14,16 @@ const DECLARED = [...ALLOWED_PATHS].flatMap(([name, paths]) =>
 );
 const TESTED = [
   PIPELINES["top-down"],
-  ...sized([], [PIPELINES["bottom-up"], PIPELINES["single-instance"], ["multi_class_bottomup"]]),
+  PIPELINES["bottom-up"],
+  PIPELINES["single-instance"],
+  ["multi_class_bottomup"],
 ];
 
 Deno.env.set("OMP_NUM_THREADS", "1");
 
-Deno.test("sleap-nn: one load of a model gives the results of one process per video", {
+// `warm_batch_slow_test.ts` makes this comparison through a worker, for one type of model.
+fullSizeTest({
+  name: "sleap-nn: one load of a model gives the results of one process per video",
   ignore: Deno.build.os !== "linux" || lacks("sleap-nn"),
 }, async () => {
   await using lab = await SleapNnLab.open();

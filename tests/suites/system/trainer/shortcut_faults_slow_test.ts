@@ -136,10 +136,9 @@ Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's 
       for (const report of reports) match(report, reason);
     });
   }
+  if (!IS_FULL) return;
   await test.step("the setting turns all off", async () => {
-    const crashes = FAULTS.filter(([name, , , reason]) =>
-      reason === CRASHES && (IS_FULL || name !== "parallel_tracking")
-    );
+    const crashes = FAULTS.filter(([, , , reason]) => reason === CRASHES);
     deepEqual(await runWith(crashes, { SLEAP_RTC_SHORTCUTS: "false" }), []);
   });
 });
