@@ -182,7 +182,9 @@ export class StudyReferee {
     for (const { poses } of this.#before.filter(({ path }) => isBelow(report.folder, path))) {
       const successors = tables.filter((one) => areRivals(one.poses, poses));
       ok(successors.length > 0, `${poses.video} has silently left the study`);
-      if (command.includes("--use") || poses.edits.length === 0) continue;
+      // The export that took the owner's choice may have stopped at another question.
+      const isGivenUp = command.includes("--use") || this.#rejected.has(keyOf(poses));
+      if (isGivenUp || poses.edits.length === 0) continue;
       ok(
         this.#isOverwritten(poses) || successors.some((one) => continues(one.poses, poses)),
         `the edits of ${keyOf(poses)} have silently left their table`,
