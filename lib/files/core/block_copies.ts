@@ -18,6 +18,27 @@ export interface Copy {
 /** A part of a block: its offset in the block and its length, in bytes. */
 export type Piece = readonly [at: number, bytes: number];
 
+/**
+ * Returns what remains of `pieces` after their first `sentBytes`.
+ *
+ * @example
+ * ```ts
+ * import { piecesAfter } from "./block_copies.ts";
+ * import { deepEqual } from "node:assert/strict";
+ * deepEqual(piecesAfter([[0, 10], [50, 10], [90, 10]], 14), [[54, 6], [90, 10]]);
+ * ```
+ */
+export function piecesAfter(pieces: readonly Piece[], sentBytes: number): [number, number][] {
+  const rest: [number, number][] = [];
+  let before = 0;
+  for (const [at, bytes] of pieces) {
+    const skipped = Math.max(0, sentBytes - before);
+    if (skipped < bytes) rest.push([at + skipped, bytes - skipped]);
+    before += bytes;
+  }
+  return rest;
+}
+
 /** The copies for one file, grouped by block. */
 export class BlockCopies {
   readonly #fileBytes: number;

@@ -6,15 +6,16 @@
  * 2. At most one block is partly received at a time, which bounds the receiver's buffers.
  * 3. A block is requested at most `BLOCK_TRIES_MAX` times.
  * 4. Identical files in the manifest are requested only once.
- * 5. Bytes that can be copied locally are not requested, but their block's digest is. If the
- *    rebuilt block does not match it, the whole block is requested.
+ * 5. Bytes that can be copied locally, or that an interrupted transfer has left, are not requested,
+ *    but their block's digest is. If the rebuilt block does not match it, the whole block is
+ *    requested.
  */
 
 import { Failure } from "../../base/failure.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { type BlockRun, WANTED_RUNS_MAX } from "../../protocol/link/transfer_message.ts";
 import { BLOCK_BYTES, bytesOfBlock } from "./block.ts";
-import type { BlockCopies, Piece } from "./block_copies.ts";
+import { type BlockCopies, type Piece, piecesAfter } from "./block_copies.ts";
 import { BlockMap } from "./block_map.ts";
 
 /**
@@ -149,9 +150,13 @@ export class ReceiveState {
     this.#copies.set(index, copies);
   }
 
-  /** Lists the blocks to request, once all local data is known. */
-  plan(): void {
-    this.#wanted = this.#maps.flatMap((map, index) =>
+  /**
+   * Lists the blocks to request, once all local data is known.
+   *
+   * @param shorten Removes unverified bytes that are present from the requests.
+   */
+  plan(shorten = (runs: BlockRun[]): BlockRun[] => runs): void {
+    const runs = this.#maps.flatMap((map, index) =>
       this.#inPlace.has(index) || this.#isTwin.has(index)
         ? []
         : map.missing().flatMap((stretch) =>
@@ -159,6 +164,7 @@ export class ReceiveState {
         )
           .map((run) => ({ index, ...run }))
     );
+    this.#wanted = shorten(runs);
     this.#wantedAt = 0;
   }
 
@@ -189,7 +195,8 @@ export class ReceiveState {
     const pieces: readonly Piece[] = run.pieces ?? [[0, bytesOfBlock(file.bytes, block)]];
     const sentBytes = pieces.reduce((sum, [, bytes]) => sum + bytes, 0);
     const at = this.#at;
-    const [place, end] = locateInPieces(pieces, at);
+    const [place, pieceBytes] = piecesAfter(pieces, at)[0] ?? [0, 0];
+    const end = place + pieceBytes;
     const expected = block * BLOCK_BYTES + place;
     if (index !== run.index || offset !== expected) {
       throw new RangeError(
@@ -269,17 +276,4 @@ export class ReceiveState {
     this.#block = 0;
     this.#requestedAt++;
   }
-}
-
-/**
- * Returns the offset in the block of the byte that follows `sentBytes` of `pieces`, and its piece's
- * end.
- */
-function locateInPieces(pieces: readonly Piece[], sentBytes: number): [at: number, end: number] {
-  let before = 0;
-  for (const [at, bytes] of pieces) {
-    if (sentBytes < before + bytes) return [at + sentBytes - before, at + bytes];
-    before += bytes;
-  }
-  return [0, 0];
 }

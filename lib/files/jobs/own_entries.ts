@@ -10,18 +10,20 @@ import { bytesIn, infoIfPresent, namesIn, pathKind, removeTree } from "../../os/
 const JOB = "job-[a-z0-9]{8,32}";
 const DIGEST = "[0-9a-f]{64}";
 const UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
+/** Marks the folder with the partial files of a result that is copied from another worker. */
+export const COLLECTED_PARTS_SUFFIX = ".parts";
 
 /** The names that a worker gives to the entries of each subfolder. `.` is its folder itself. */
 const NAMES = {
   ".": named("lock|incarnation|(clock|retention|maintenance|handover|maps|node_claim)\\.json"),
   "bytecode": named(".+"),
   "cache": named(`${DIGEST}(\\.chunks|\\.\\d+\\.new)?`),
-  "collected": named(UUID),
+  "collected": named(`${UUID}|${DIGEST}\\${COLLECTED_PARTS_SUFFIX}`),
   "copies": named(JOB),
   "gathered": named(JOB),
   "python-package": named("[0-9a-f]{16}(\\.lock)?"),
   "jobs": named(`${JOB}(\\.trash)?`),
-  "parts": named(`${DIGEST}(\\.\\d+)?\\.(part|blocks|whole)|${UUID}\\.new`),
+  "parts": named(`${DIGEST}(\\.[0-9a-f]+)?\\.(part|blocks|prefix|whole)|${UUID}\\.new`),
   "removed": named(`${JOB}\\.json`),
   "self-test": named("\\d+"),
   "tasks": named(`${JOB}\\.(jsonl|lock)`),

@@ -5,7 +5,7 @@ import { BLOCK_BYTES } from "../core/block.ts";
 import type { Piece } from "../core/block_copies.ts";
 import type { ReceiveState } from "../core/receive_state.ts";
 
-/** A fully received block that has not been verified yet. */
+/** The received bytes of a block, which have not been verified yet. */
 export interface Block {
   /** Index of its file in the manifest. */
   readonly index: number;
@@ -23,9 +23,15 @@ export class BlockAssembly {
   /** Block buffers are large, so they are reused instead of left to the garbage collector. */
   readonly #spare: Uint8Array<ArrayBuffer>[] = [];
   #buffer: Uint8Array<ArrayBuffer> | undefined;
+  #unfinished: Block | undefined;
 
   constructor(state: ReceiveState) {
     this.#state = state;
+  }
+
+  /** The incoming block, as far as it has arrived. */
+  get unfinished(): Block | undefined {
+    return this.#unfinished;
   }
 
   /**
@@ -49,12 +55,13 @@ export class BlockAssembly {
       ? this.#spare.pop() ?? new Uint8Array(BLOCK_BYTES)
       : new Uint8Array(sentBytes);
     this.#buffer.set(bytes, at);
+    const arrived = { ...place, bytes: this.#buffer.subarray(0, at + bytes.length) };
     // Free it now. The garbage collector would let 64 MiB pile up first.
     if (bytes.buffer instanceof ArrayBuffer) bytes.buffer.transfer(0);
+    this.#unfinished = isLast ? undefined : arrived;
     if (!isLast) return undefined;
-    const sent = this.#buffer.subarray(0, sentBytes);
     this.#buffer = undefined;
-    return { ...place, bytes: sent };
+    return arrived;
   }
 
   /**

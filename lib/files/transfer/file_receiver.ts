@@ -1,7 +1,7 @@
 /**
  * Receives the files of a manifest into a folder, block by block. A file gets its final name only
- * when it is complete and verified. Partial files are kept, so that a later transfer can resume.
- * This file handles the messages, and `ReceivedFiles` the disk.
+ * when it is complete and verified. All that has arrived is kept, so that a later transfer can
+ * resume. This file handles the messages, and `ReceivedFiles` and `BlockPrefixes` the disk.
  */
 
 import { errorMessage } from "../../base/error_message.ts";
@@ -18,6 +18,7 @@ import { BLOCK_BYTES } from "../core/block.ts";
 import { CreditAccount } from "../core/credit_account.ts";
 import { ReceiveState } from "../core/receive_state.ts";
 import { type Block, BlockAssembly } from "./block_assembly.ts";
+import { BlockPrefixes } from "./block_prefixes.ts";
 import { ChunkReuse, type ChunkSource } from "./chunk_reuse.ts";
 import type { FileDestinationOptions } from "./file_destination.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
@@ -65,6 +66,7 @@ export class FileReceiver {
   readonly #state: ReceiveState;
   readonly #files: ReceivedFiles;
   readonly #reuse: ChunkReuse;
+  readonly #prefixes: BlockPrefixes;
   readonly #watch: StallWatch;
   readonly #outcome = Promise.withResolvers<void>();
   readonly #closed = Promise.withResolvers<void>();
@@ -97,6 +99,7 @@ export class FileReceiver {
     });
     const source = options.chunkSource ?? options.cache;
     this.#reuse = new ChunkReuse(options.manifest, this.#state, source);
+    this.#prefixes = new BlockPrefixes(options.manifest, options.partsFolder, link.hello?.peer_id);
     this.#place = options.line?.place("down", () => this.#credit(true));
     this.#watch = new StallWatch(
       link,
@@ -222,7 +225,7 @@ export class FileReceiver {
   }
 
   #startRequests(): void {
-    this.#state.plan();
+    this.#state.plan((runs) => this.#prefixes.shorten(runs));
     this.#progress();
     this.#requestNext();
     this.#finishIfComplete();
@@ -244,7 +247,7 @@ export class FileReceiver {
   async #check(block: Block, expected: string): Promise<void> {
     // A block that is copied entirely can just as well be copied by the next transfer.
     if (this.#isOverQuota || (this.#isEnded && block.bytes.length === 0)) return;
-    const bytes = await this.#reuse.rebuild(block);
+    const bytes = await this.#reuse.rebuild(await this.#prefixes.prependTo(block));
     const isSent = block.file.bytes > BLOCK_BYTES && block.pieces === undefined;
     const actual = isSent ? crc32OfBytes(bytes) : sha256OfBytes(bytes);
     if (actual === expected) {
@@ -369,12 +372,26 @@ export class FileReceiver {
     this.#watch[Symbol.dispose]();
     this.#place?.[Symbol.dispose]();
     clearTimeout(this.#reportTimer);
-    this.#work.then(() => {
+    this.#work.then(() => this.#settlePrefixes()).then(() => {
       this.#files.release(this.#options.unfinished);
       this.#closed.resolve();
       this.#addToCache().then(this.#kept.resolve);
     });
     settleOutcome();
+  }
+
+  /** Stores the unfinished block for a later transfer, or deletes the prefixes that none can use. */
+  async #settlePrefixes(): Promise<void> {
+    // An early upload has no digest under which a later transfer would look for its bytes.
+    if (this.#transfer.purpose === "early") return;
+    const block = this.#awaitingDigest ?? this.#assembly.unfinished;
+    try {
+      if (this.#state.isComplete || this.#isOverQuota) await this.#prefixes.discard();
+      else if (block !== undefined) await this.#prefixes.keep(block);
+    } catch (error) {
+      const reason = errorMessage(error);
+      this.#options.onWarning?.(`A partial block cannot be stored or removed: ${reason}`);
+    }
   }
 
   /** Runs after the transfer, so that a job need not wait for its inputs to be cached. */

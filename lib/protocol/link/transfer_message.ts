@@ -98,7 +98,7 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
   /**
    * From the sender: ends a block with its digest, so that corruption is found before the file is
    * complete. The digest is a CRC-32 in 8 hexadecimal digits if the whole block was sent. It is a
-   * SHA-256 if the receiver reused chunks, since those were matched by CRC-32. A single-block file
+   * SHA-256 if only pieces were sent, since the receiver cannot trust the rest. A single-block file
    * has no such message, because the file's digest covers it.
    */
   z.object({

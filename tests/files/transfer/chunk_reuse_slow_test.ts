@@ -15,6 +15,7 @@ import {
   names,
   noise,
   outcome,
+  repeatTransfer,
   type Transfer,
   write,
 } from "./transfer_scene.ts";
@@ -170,9 +171,29 @@ Deno.test("reuse: copied blocks survive a lost link", () =>
     });
     deepEqual(await outcome(cut), ["The connection closed", "The connection closed"]);
     const parts = await names(join(scene.folder, "to", "parts"));
-    equal(parts.length, 2, "a part, and its record");
+    equal(parts.length, 3, "a part, its record, and the prefix of the edited block");
     const arrived = await arrives(scene, await scene.send());
     ok(arrived < EDIT_BYTES, `${arrived} bytes`);
+  }));
+
+Deno.test("reuse: dropouts within an edit cost nothing", () =>
+  withRevision("v.pkg.slp", async (scene) => {
+    const receive = { chunkSource: scene.cache };
+    const sound = await scene.send({ to: join(scene.folder, "sound"), receive });
+    await outcome(sound);
+    const carriedBytes = Math.ceil(sound.arrived() / 2.5);
+    equal(await repeatTransfer(() => scene.send({ carriedBytes })), sound.arrived());
+    deepEqual(await describeFolder(join(scene.folder, "to", "files")), scene.manifest);
+  }));
+
+Deno.test("reuse: a block with a wrong copy at its end arrives on a line that drops out", () =>
+  withRevision("v.pkg.slp", async (scene) => {
+    using cached = await Deno.open(scene.cached, { write: true });
+    await cached.seek(BLOCK_BYTES - 10, Deno.SeekMode.Start);
+    await cached.write(noise(5, 3));
+    const arrived = await repeatTransfer(() => scene.send({ carriedBytes: 1_500_000 }));
+    ok(arrived > BLOCK_BYTES && arrived < BLOCK_BYTES + EDIT_BYTES, `${arrived} bytes`);
+    deepEqual(await describeFolder(join(scene.folder, "to", "files")), scene.manifest);
   }));
 
 Deno.test("reuse: cancelling while blocks are copied leaves nothing open", () =>

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { BLOCK_BYTES } from "../../../lib/files/core/block.ts";
 import { describeFolder } from "../../../lib/files/transfer/file_digest.ts";
 import { withFolder } from "../../support/condition.ts";
-import { begin, MIB, names, noise, outcome, write } from "./transfer_scene.ts";
+import { begin, MIB, names, noise, outcome, repeatTransfer, write } from "./transfer_scene.ts";
 
 const cases: [string, Record<string, Uint8Array>][] = [
   ["no bytes", { "empty.txt": noise(0) }],
@@ -41,35 +41,36 @@ for (const [what, files] of cases) {
     }));
 }
 
-Deno.test("transfer: a link that closes in the middle costs at most a block", () =>
+Deno.test("transfer: a link that closes in the middle costs nothing that has arrived", () =>
   withFolder(async (folder) => {
     const from = join(folder, "from");
     const to = join(folder, "to");
     const bytes = 3 * BLOCK_BYTES;
     await write(from, { "a.bin": noise(100_000), "big.bin": noise(bytes) });
     const manifest = await describeFolder(from);
-    let arrivedBefore = 0;
-    const cut = await begin(manifest, {
-      from,
-      to,
-      onCredit: (receivedBytes, { worker }) => {
-        if (receivedBytes < 1.5 * BLOCK_BYTES) return;
-        arrivedBefore ||= cut.arrived();
-        worker.link.close("The cable is out");
-      },
-    });
+    const cut = await begin(manifest, { from, to, carriedBytes: 1.5 * BLOCK_BYTES });
     deepEqual(await outcome(cut), ["The connection closed", "The connection closed"]);
     deepEqual(await names(join(to, "files")), ["a.bin"]);
     const digest = manifest.files[1]?.sha256;
-    deepEqual(await names(join(to, "parts")), [`${digest}.blocks`, `${digest}.part`]);
+    const parts = (await names(join(to, "parts"))).map((name) => name.replace(/\..*\./, "."));
+    deepEqual(parts.toSorted(), ["blocks", "part", "prefix"].map((kind) => `${digest}.${kind}`));
 
     const resumed = await begin(manifest, { from, to });
     deepEqual(await outcome(resumed), ["done", "done"]);
-    const again = cut.arrived() + resumed.arrived() - bytes - 100_000;
-    ok(again >= 0 && again <= BLOCK_BYTES, `${again} bytes again`);
-    ok(resumed.arrived() < bytes, `${resumed.arrived()} bytes in the second transfer`);
+    equal(cut.arrived() + resumed.arrived(), bytes + 100_000);
     deepEqual(await describeFolder(join(to, "files")), manifest);
     deepEqual(await names(join(to, "parts")), []);
+  }));
+
+Deno.test("transfer: a block whose digest is lost with the link costs one byte", () =>
+  withFolder(async (folder) => {
+    const from = join(folder, "from");
+    const to = join(folder, "to");
+    await write(from, { "big.bin": noise(BLOCK_BYTES + 9) });
+    const manifest = await describeFolder(from);
+    const start = () => begin(manifest, { from, to, carriedBytes: BLOCK_BYTES });
+    equal(await repeatTransfer(start), BLOCK_BYTES + 10);
+    deepEqual(await describeFolder(join(to, "files")), manifest);
   }));
 
 Deno.test("transfer: content that does not match the manifest is refused and removed", () =>

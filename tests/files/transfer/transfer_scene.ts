@@ -4,12 +4,14 @@ import { dirname, join } from "node:path";
 import { isJobId, type JobId } from "../../../lib/base/id.ts";
 import { FileReceiver, type ReceiveOptions } from "../../../lib/files/transfer/file_receiver.ts";
 import { FileSender, type SendOptions } from "../../../lib/files/transfer/file_sender.ts";
+import type { HelloSelf } from "../../../lib/net/link/hello.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
 import { linkedPeers, type LinkEnd } from "../../support/linked_peers.ts";
 
 export const JOB: JobId = jobOf("job-transfer1");
 export const TRANSFER = { jobId: JOB, purpose: "inputs" } as const;
 export const MIB = 1024 * 1024;
+const ATTEMPTS_MAX = 30;
 
 function jobOf(text: string): JobId {
   if (!isJobId(text)) throw new Error(`Expected a job id, got ${text}`);
@@ -56,7 +58,10 @@ export interface Transfer {
 export interface Beginning {
   readonly from: string;
   readonly to: string;
-  readonly onCredit?: (receivedBytes: number, ends: Transfer["ends"]) => void;
+  /** The sending peer. */
+  readonly self?: HelloSelf;
+  /** The link closes once that many bytes have arrived. */
+  readonly carriedBytes?: number;
   /** Intercepts data in transit. Returning `undefined` drops it and everything after it. */
   readonly onData?: (index: number, offset: number, bytes: Uint8Array) => Uint8Array | undefined;
   readonly receive?: Partial<ReceiveOptions>;
@@ -65,8 +70,8 @@ export interface Beginning {
 
 /** Starts sending the files of `manifest` from `from` to `to` over a new link. */
 export async function begin(manifest: Manifest, beginning: Beginning): Promise<Transfer> {
-  const { from, to, onCredit = () => {}, onData = (_index, _offset, bytes) => bytes } = beginning;
-  const ends = await linkedPeers();
+  const { from, to, onData = (_index, _offset, bytes) => bytes } = beginning;
+  const ends = await linkedPeers(beginning.self);
   const { client, worker } = ends;
   const receiver = new FileReceiver(worker.link, {
     ...TRANSFER,
@@ -81,8 +86,10 @@ export async function begin(manifest: Manifest, beginning: Beginning): Promise<T
     const data = isDead ? undefined : onData(index, offset, bytes);
     isDead ||= data === undefined;
     if (data === undefined) return;
-    arrived += data.length;
-    receiver.data(index, offset, data);
+    const carried = data.subarray(0, (beginning.carriedBytes ?? Infinity) - arrived);
+    arrived += carried.length;
+    receiver.data(index, offset, carried);
+    if (arrived === beginning.carriedBytes) worker.link.close("The cable is out");
   };
   const sender = new FileSender(client.link, {
     ...TRANSFER,
@@ -91,7 +98,6 @@ export async function begin(manifest: Manifest, beginning: Beginning): Promise<T
     ...beginning.send,
   });
   client.onMessage = (message) => {
-    if (message.type === "transfer_credit") onCredit(message.received_bytes, ends);
     if (message.type.startsWith("transfer_") && "purpose" in message) sender.receive(message);
   };
   worker.onMessage = (message) => {
@@ -119,4 +125,17 @@ export async function outcome({ sender, receiver, ends }: Transfer): Promise<[st
   ends.client.link.close("The test is over");
   await sender.closed;
   return both;
+}
+
+/** Repeats a transfer until it succeeds, and returns the bytes that have arrived in all attempts. */
+export async function repeatTransfer(start: () => Promise<Transfer>): Promise<number> {
+  let arrived = 0;
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const transfer = await start();
+    const [, received] = await outcome(transfer);
+    arrived += transfer.arrived();
+    if (received === "done") return arrived;
+    if (received !== "The connection closed") throw new Error(received);
+  }
+  throw new Error(`The transfer has not finished in ${ATTEMPTS_MAX} attempts`);
 }
