@@ -55,6 +55,11 @@ export function isCancellation(error: unknown): boolean {
   return error instanceof Failure && error.kind === "job_cancelled";
 }
 
+/** Returns whether an error says that the connection to a worker was lost. */
+export function isWorkerLoss(error: unknown): boolean {
+  return error instanceof Failure && error.kind === "worker_lost";
+}
+
 /** A worker lets a prediction continue, because a stop would lose its frames. */
 export class StopRefusal extends Failure {
   constructor(message: string) {

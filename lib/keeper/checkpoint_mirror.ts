@@ -1,6 +1,8 @@
 /** Keeps the checkpoints in a job's copy up to date with its run. */
 
+import { isWorkerLoss } from "../base/failure.ts";
 import { addMs, FAR_PAST, msBetween } from "../base/time.ts";
+import { removeOtherParts, setAside } from "../files/transfer/file_destination.ts";
 import type { ProvenJob, RunProgress, WorkerClient } from "../remote/room/worker_client.ts";
 import { systemClock } from "../os/clock.ts";
 import { withinOr } from "../os/deadline.ts";
@@ -58,7 +60,7 @@ export async function mirrorCheckpoints(
 }
 
 /**
- * Copies the run's current checkpoints.
+ * Copies the run's current checkpoints. If its worker is lost, their parts stay for the next call.
  *
  * @param trainer The version of the run's trainer, if known.
  * @throws {Error} If the worker refuses or is lost, they exceed the quota, or the disk fails.
@@ -72,19 +74,32 @@ export async function fetchCheckpoints(
   const place = copy.placeOf("checkpoints");
   const request = { type: "copy_fetch", ...job, files: "checkpoints" } as const;
   using space = copy.quota.reserve("checkpoints");
+  let offered: Manifest = { files: [] };
+  let mayResume = false;
   try {
     const { files } = await link.fetch(request, {
       ...place,
       // The checkpoints of finished models do not change.
       locate: ({ sha256 }) => copy.heldPath(sha256),
-      accepts: areCheckpoints,
-      admit: space.admit,
+      accepts: (manifest) => {
+        offered = manifest;
+        return areCheckpoints(manifest);
+      },
+      admit: async (bytes) => {
+        await removeOtherParts(offered, place.partsFolder);
+        await space.admit(bytes);
+      },
     });
     const workIn = (entries: Manifest["files"]) => workSaved(entries.map(({ path }) => path));
     if (workIn(files) >= workIn(copy.info.checkpoints)) await copy.hold(files, trainer);
+  } catch (error) {
+    mayResume = isWorkerLoss(error);
+    if (mayResume) await setAside(offered, place.folder, place.partsFolder);
+    throw error;
   } finally {
     // Partial and outdated files would use up the quota.
-    for (const folder of Object.values(place)) await removeTree(folder);
+    await removeTree(place.folder);
+    if (!mayResume) await removeTree(place.partsFolder);
   }
 }
 

@@ -3,12 +3,14 @@
 import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { isWorkerLoss } from "../base/failure.ts";
 import type { JobId, RoomId } from "../base/id.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import { JobArchive, type JobFinder } from "../files/jobs/job_archive.ts";
 import { JobFolder } from "../files/jobs/job_folder.ts";
-import { removeOwnEntries } from "../files/jobs/own_entries.ts";
+import { COLLECTED_PARTS_SUFFIX, removeOwnEntries } from "../files/jobs/own_entries.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
+import { sha256OfText } from "../files/transfer/file_digest.ts";
 import { pathExistsSync } from "../os/disk/existence.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { renamePath } from "../os/platform/renaming.ts";
@@ -114,13 +116,15 @@ export class RunResults {
 
   /**
    * Stores a run that `fill` downloads. The run appears only when it is complete and on the disk.
-   * Call it only after {@linkcode canAdd}.
+   * Call it only after {@linkcode canAdd}. If its worker is lost, its parts stay for the next call.
    *
+   * @param signal Is aborted if the run is no longer needed.
    * @param fill Returns whether the run is worth keeping.
    */
   async add(
     runId: JobId,
     { spec, inputs }: Pick<CopyInfo, "spec" | "inputs">,
+    signal: AbortSignal,
     fill: (folder: JobFolder, partsFolder: string) => Promise<boolean>,
   ): Promise<boolean> {
     const staging = join(this.#staging, randomUUID());
@@ -129,16 +133,25 @@ export class RunResults {
     const isReplacing = pathExistsSync(target);
     const { client_id, pass } = spec.run.mandate;
     const owner = { client_id, ...(pass && { pass: shownPass(pass) }), room_id: this.#roomId };
+    const parts = join(
+      this.#staging,
+      sha256OfText(`${client_id} ${runId}`) + COLLECTED_PARTS_SUFFIX,
+    );
+    let mayResume = false;
     try {
       await folder.create(spec, owner, inputs);
-      if (!await fill(folder, join(staging, "parts"))) return false;
+      if (!await fill(folder, parts)) return false;
       await syncTree(folder.output);
       await Deno.mkdir(this.#jobs, { recursive: true, mode: 0o700 });
       if (isReplacing) await renamePath(target, join(staging, "replaced"));
       await renamePath(folder.path, target);
       return true;
+    } catch (error) {
+      mayResume = isWorkerLoss(error) && !signal.aborted;
+      throw error;
     } finally {
       await removeTree(staging);
+      if (!mayResume) await removeTree(parts);
     }
   }
 }

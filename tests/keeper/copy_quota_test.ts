@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
+import { Failure } from "../../lib/base/failure.ts";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import type { WorkerClient } from "../../lib/remote/room/worker_client.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
@@ -45,10 +46,15 @@ async function scene() {
       return { path, bytes: data.length, sha256: sha256OfBytes(data), ...more };
     }),
   });
-  const sending = (files: Files, manifest = manifestOf(files)): Pick<WorkerClient, "fetch"> => ({
-    async fetch(_request, receive) {
+  const sending = (files: Files, carriedBytes: number): Pick<WorkerClient, "fetch"> => ({
+    async fetch(_request, { accepts, ...receive }) {
+      const manifest = manifestOf(files);
+      equal(accepts(manifest), true);
       await write(from, files);
-      const [, end] = await outcome(await begin(manifest, { from, to: root, receive }));
+      const [, end] = await outcome(
+        await begin(manifest, { from, to: root, receive, carriedBytes }),
+      );
+      if (end === "The connection closed") throw new Failure("worker_lost", end);
       if (end !== "done") throw new Error(end);
       return manifest;
     },
@@ -57,7 +63,8 @@ async function scene() {
   return {
     quota,
     copy,
-    checkpoints: (files: Files) => fetchCheckpoints(sending(files), copy, { job_id: ONE }),
+    checkpoints: (files: Files, carriedBytes = Infinity) =>
+      fetchCheckpoints(sending(files, carriedBytes), copy, { job_id: ONE }),
     /** Copies inputs whose manifest claims that each is the file `path` on the mount. */
     async inputs(files: Files, path = "video") {
       const manifest = manifestOf(files, { shared: { mount: "lab", path } });
@@ -125,6 +132,18 @@ Deno.test("checkpoints that are not held do not pile up", async () => {
   deepEqual(await names(at.copy.folder), ["copy.json", "held"]);
 });
 
+Deno.test("checkpoints arrive on a line that drops out, and an outdated part frees its quota", async () => {
+  await using at = await scene();
+  const lost = { kind: "worker_lost" };
+  await rejects(at.checkpoints({ "m.1.ckpt": noise(1_900) }, 1_800), lost);
+  const next = { "m.2.ckpt": noise(500, 2), "n.2.ckpt": noise(650, 3) };
+  await rejects(at.checkpoints(next, 400), lost);
+  await rejects(at.checkpoints(next, 400), lost);
+  await at.checkpoints(next, 400);
+  equal(at.copy.info.checkpoints.length, 2);
+  deepEqual(await names(at.copy.folder), ["copy.json", "held"]);
+});
+
 Deno.test("transfers at the same time share the quota, and each is within --inputs-max", async () => {
   await using at = await scene();
   {
@@ -146,7 +165,7 @@ Deno.test("copies that have filled the user's quota limit later ones, unlike one
     await space.exceeded();
   };
   await exceed(900);
-  await at.checkpoints({ "last.ckpt": noise(400) });
+  await at.checkpoints({ "m.1.ckpt": noise(400) });
   await exceed(100);
   await rejects(exceed(1), /25 % of the space within the disk quota/);
 });

@@ -1,14 +1,17 @@
 /** Tests when a copy of a result may replace the folder that a worker has for its run. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { Failure } from "../../lib/base/failure.ts";
+import { WorkerStorage } from "../../lib/files/jobs/worker_storage.ts";
 import { describeFolder } from "../../lib/files/transfer/file_digest.ts";
 import { RunResults } from "../../lib/keeper/run_results.ts";
 import { runEndOf } from "../../lib/keeper/task_order.ts";
 import { JobFolder } from "../../lib/files/jobs/job_folder.ts";
 import type { RunOutcome } from "../../lib/protocol/job/task.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
+import { MOVING_SPEC } from "../protocol/job/mandate_scene.ts";
 import { withFolder } from "../support/condition.ts";
 import { INPUTS, SPEC } from "../worker/core/slot/slot_scene.ts";
 import { INFO, run, task } from "./core/tasks.ts";
@@ -72,3 +75,31 @@ Deno.test("a result that fails its checksum is set aside, and its copy counts as
     deepEqual(await verify(), [[path], "lost"]);
     equal(existsSync(`${path}.damaged`), true);
   }));
+
+const LOST = new Failure("worker_lost", "The connection closed");
+const endings: [string, Error, AbortSignal, boolean][] = [
+  ["keeps its parts if its worker is lost", LOST, new AbortController().signal, true],
+  ["leaves nothing if it is no longer needed", LOST, AbortSignal.abort(), false],
+  ["leaves nothing if the disk is full", new Error("full"), new AbortController().signal, false],
+];
+for (const [what, error, signal, isKept] of endings) {
+  Deno.test(`the copy of a result ${what}`, () =>
+    withFolder(async (folder) => {
+      const results = new RunResults(folder, ROOM);
+      const order = { spec: MOVING_SPEC, inputs: INPUTS };
+      const stored = async () =>
+        (await new WorkerStorage(folder).items()).map(({ retention }) => retention);
+      const copying = results.add(INFO.id, order, signal, async (_job, parts) => {
+        await Deno.mkdir(parts);
+        await Deno.writeTextFile(join(parts, "part"), "poses");
+        throw error;
+      });
+      await rejects(copying, error);
+      deepEqual(await stored(), isKept ? ["temporary"] : []);
+      await results.add(INFO.id, order, signal, (_job, parts) => {
+        equal(existsSync(join(parts, "part")), isKept);
+        return Promise.resolve(false);
+      });
+      deepEqual(await stored(), []);
+    }));
+}

@@ -11,7 +11,7 @@ import { readJsonFile } from "../../os/json_file.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { Retained } from "../core/retention.ts";
 import { JobFolder, submitterSchema } from "./job_folder.ts";
-import { isOwnEntry } from "./own_entries.ts";
+import { COLLECTED_PARTS_SUFFIX, isOwnEntry, ownEntries } from "./own_entries.ts";
 
 const noticeSchema = submitterSchema.extend({ reason: z.string() });
 /** Marks a job folder whose removal has begun. */
@@ -39,7 +39,7 @@ export class WorkerStorage {
     await Deno.mkdir(join(this.folder, "removed"), { recursive: true, mode: 0o700 });
   }
 
-  /** Lists jobs, partial uploads and removal notices. */
+  /** Lists jobs, partial uploads and copies, and removal notices. */
   async items(): Promise<StoredItem[]> {
     const items: StoredItem[] = [];
     const jobs = join(this.folder, "jobs");
@@ -60,6 +60,12 @@ export class WorkerStorage {
       const folder = join(this.folder, name);
       for (const entry of await datedEntries(folder)) {
         if (await isOwnEntry(name, folder, entry.name)) items.push({ ...entry, retention });
+      }
+    }
+    for (const folder of await ownEntries(this.folder, "collected")) {
+      if (!folder.endsWith(COLLECTED_PARTS_SUFFIX)) continue;
+      for (const entry of await datedEntries(folder)) {
+        items.push({ ...entry, retention: "temporary" });
       }
     }
     return items;

@@ -307,6 +307,14 @@ export async function setAside(
   }
 }
 
+/** Deletes what earlier transfers have left of files that are not in the manifest. */
+export async function removeOtherParts({ files }: Manifest, partsFolder: string): Promise<void> {
+  for (const name of namesInSync(partsFolder)) {
+    const isWanted = files.some(({ sha256 }) => name.startsWith(sha256));
+    if (!isWanted) await removeIfPresent(join(partsFolder, name));
+  }
+}
+
 /** What earlier transfers have left in a parts folder, judged by file sizes. */
 export interface Leftovers {
   /** Bytes that belong to the wanted files. */
