@@ -14,6 +14,7 @@ import { PLANTED_IN_REPLICAS } from "./planted_replica.ts";
 import { PLANTED_IN_SHARING } from "./planted_sharing.ts";
 import { PLANTED_IN_SLOTS } from "./planted_slots.ts";
 import { PLANTED_IN_STORIES } from "./planted_stories.ts";
+import { PLANTED_IN_TRANSFERS } from "./planted_transfers.ts";
 import { PLANTED_IN_BUSY_WORKERS, PLANTED_IN_WORKERS } from "./planted_workers.ts";
 
 type Fault = Pick<PlantedFault, "name" | "replacements">;
@@ -21,6 +22,7 @@ type Fault = Pick<PlantedFault, "name" | "replacements">;
 const BY_FOLDER: Readonly<Record<string, readonly Fault[]>> = {
   "lib": Object.values(PLANTED_IN_PLANS).flat().map(fromRow),
   "lib/remote/core": PLANTED_IN_CLIENTS,
+  "lib/files/transfer": PLANTED_IN_TRANSFERS,
   "lib/mesh": [
     ...PLANTED_IN_ELECTIONS,
     ...PLANTED_IN_GPU_ROOMS,

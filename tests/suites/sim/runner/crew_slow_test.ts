@@ -10,7 +10,7 @@ Deno.test("crew: each seed runs once, with the same result on a thread as alone"
   await automergeReady();
   const heard: SeedReport[] = [];
   await runSeeds([4, 5, 6], 2, (report) => heard.push(report));
-  const alone = await Promise.all([4, 5, 6].map((seed) => simulateSeed(seed)));
+  const alone = await Array.fromAsync([4, 5, 6], (seed) => simulateSeed(seed));
   assert.deepEqual(
     heard.toSorted((one, other) => one.seed - other.seed),
     alone.map(({ seed, virtualMs, digest }) => ({ seed, virtualMs, digest })),
