@@ -52,6 +52,29 @@ Deno.test("task access: a stranger learns and changes nothing, and the room's ow
     equal(recordOf(scene, FIRST).request, "cancel");
   }));
 
+Deno.test("task access: the room's owner ends the videos that arrive later, and a stranger does not", () =>
+  withFolder(async (folder) => {
+    await using scene = await KeeperScene.open(folder);
+    const id = taskIdIn(FIRST, 1);
+    equal(await scene.offer(ANN, id, { count: 3 }), undefined);
+    const tasks = [{
+      id,
+      record: { ...EMPTY_RECORD, job_request: "cancel", job_size: 1 } as const,
+    }];
+    const endings = [];
+    for (const self of [BOB, ROOM_OWNER]) {
+      const { client, worker: { link } } = await linkedPeers(self);
+      const hello = await eventually("the handshake", () => link.hello);
+      scene.keeper.exchange.hear(link, hello, { type: "task_news", tasks });
+      client.link.close("The request has ended");
+      endings.push([recordOf(scene, id).job_request, recordOf(scene, id).job_size]);
+    }
+    deepEqual(endings, [[undefined, undefined], ["cancel", 1]]);
+    const late = taskIdIn(FIRST, 2);
+    equal(await scene.offer(ANN, late, { count: 3 }), undefined);
+    await until("its cancellation", () => recordOf(scene, late).request === "cancel");
+  }));
+
 Deno.test("a keeper omits only those jobs of a client's history that it finds settled too", () =>
   withFolder(async (folder) => {
     await using scene = await KeeperScene.open(folder);

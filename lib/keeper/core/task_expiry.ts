@@ -40,7 +40,11 @@ export function taskExpiryMs(task: Task, keepDays?: number): number {
   const isOver = isFinished(taskState(task)) && !awaitsDownload(task);
   if (isPublicationId(task.info.id) || !isOver) return Infinity;
   const sinceMs = lastEventMs(task);
-  if (isEndingConfirmed(task)) return expiryMs({ retention: "spare", sinceMs }, keepDays);
+  // The laptop may have acknowledged this task before its job was ended, and still have the others.
+  const guardsJob = task.record.job_request !== undefined && task.record.request === undefined;
+  if (isEndingConfirmed(task) && !guardsJob) {
+    return expiryMs({ retention: "spare", sinceMs }, keepDays);
+  }
   return sinceMs + Math.max(ENDING_DAYS, keepDays ?? 0) * DAY_MS;
 }
 

@@ -6,6 +6,7 @@
 import type { PeerId, Sha256 } from "../../base/id.ts";
 import { isContainer } from "../../base/shared_parts.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
+import type { EndRequest } from "../../protocol/job/run.ts";
 import {
   type CopyState,
   type Correction,
@@ -49,9 +50,8 @@ export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskR
     .sort((a, b) => a.number - b.number || compareText(b.worker, a.worker));
   const offered = [...new Set([...one.offered_to ?? [], ...other.offered_to ?? []])]
     .filter((worker) => !isListed(holders, worker)).sort();
-  const request = [one.request, other.request].includes("cancel")
-    ? "cancel"
-    : one.request ?? other.request;
+  const request = strongerRequest(one.request, other.request);
+  const jobRequest = strongerRequest(one.job_request, other.job_request);
   const failure = greatest([one.failure, other.failure], (reason) => [reason]);
   const lacksDependency = failure !== undefined &&
     [one, other].some((record) => record.failure === failure && record.lacks_dependency);
@@ -72,6 +72,7 @@ export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskR
     ...(offered.length > 0 && { offered_to: offered.slice(0, HOLDERS_MAX) }),
     ...((one.is_acknowledged ?? other.is_acknowledged) && { is_acknowledged: true }),
     ...((one.was_evicted ?? other.was_evicted) && { was_evicted: true }),
+    ...(jobRequest && { job_request: jobRequest }),
     ...(jobSize !== undefined && { job_size: jobSize }),
     ...(rejected !== undefined && { job_rejected: rejected }),
     ...(withdrawn !== undefined && { job_withdrawn: withdrawn }),
@@ -271,6 +272,10 @@ export function resultHolders(task: Task): PeerId[] {
   const mayCount = (run: Run) => run.origins === undefined || !isOutdated(run, task);
   const served = hasFailed ? record.runs.slice(-1) : resultRuns(record).filter(mayCount);
   return served.flatMap(durableCopies);
+}
+
+function strongerRequest(one?: EndRequest, other?: EndRequest): EndRequest | undefined {
+  return other === "cancel" ? other : one ?? other;
 }
 
 function isListed(holders: readonly Holder[], worker: PeerId): boolean {

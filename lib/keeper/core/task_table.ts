@@ -6,6 +6,7 @@
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SetMap } from "../../base/set_map.ts";
 import type { Instant } from "../../base/time.ts";
+import type { EndRequest } from "../../protocol/job/run.ts";
 import { parentJobId, type TaskInfo, type TaskRecord } from "../../protocol/job/task.ts";
 import type { InputState } from "./input_state.ts";
 import type { SchedulerStep } from "./scheduler_step.ts";
@@ -68,6 +69,8 @@ export class TaskTable {
   readonly #dependents = new SetMap<JobId, JobId>();
   /** Those of the dependents that may still run. */
   readonly #awaiting = new SetMap<JobId, JobId>();
+  /** For each job, the tasks whose records have that `job_request`. */
+  readonly #ended = { stop: new SetMap<JobId, JobId>(), cancel: new SetMap<JobId, JobId>() };
   readonly #activeAtMs = new Map<JobId, number>();
   readonly #step: SchedulerStep;
   readonly #beforeChange: (task: Task, next: TaskRecord) => void;
@@ -92,6 +95,13 @@ export class TaskTable {
     return this.#activeAtMs.get(parentJobId(task.info.id)) ?? lastEventMs(task);
   }
 
+  /** Returns how that task's whole job was ended, by the record of any of its tasks. */
+  jobRequestOf({ info }: Task): EndRequest | undefined {
+    const jobId = parentJobId(info.id);
+    if (this.#ended.cancel.get(jobId).size > 0) return "cancel";
+    return this.#ended.stop.get(jobId).size > 0 ? "stop" : undefined;
+  }
+
   /** Adds a task, which may be in the table already. */
   add(entry: TaskEntry): void {
     const { id, after } = entry.info;
@@ -105,6 +115,7 @@ export class TaskTable {
     const { id, after } = entry.info;
     this.entries.delete(id);
     this.#activeAtMs.delete(parentJobId(id));
+    for (const ended of Object.values(this.#ended)) ended.set(parentJobId(id), id, false);
     for (const dependency of after) {
       for (const map of [this.#dependents, this.#awaiting]) map.set(dependency, id, false);
     }
@@ -163,5 +174,9 @@ export class TaskTable {
     const { id, after } = task.info;
     this.#activeAtMs.set(parentJobId(id), Math.max(this.activeAtMs(task), lastEventMs(task)));
     for (const dependency of after) this.#awaiting.set(dependency, id, needsDependencies(task));
+    const { job_request: request } = task.record;
+    if (request === undefined) return;
+    if (this.#ended[request].get(parentJobId(id)).size === 0) this.touch(this.open);
+    this.#ended[request].set(parentJobId(id), id, true);
   }
 }

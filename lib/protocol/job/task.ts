@@ -140,6 +140,8 @@ export const taskRecordSchema = z.object({
   is_acknowledged: z.literal(true).exactOptional(),
   /** Set once a keeper has evicted inputs that the submitting computer can send again. */
   was_evicted: z.literal(true).exactOptional(),
+  /** Set if its whole job was ended by a computer that did not know all the job's tasks. */
+  job_request: z.enum(["stop", "cancel"]).exactOptional(),
   /** How many tasks of its job were submitted, once it is certain that no more follow. */
   job_size: z.int().min(1).max(TASKS_MAX).exactOptional(),
   /** How many inputs of its job were unusable. Any others without a task were cancelled. */

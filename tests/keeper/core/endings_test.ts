@@ -279,3 +279,11 @@ Deno.test("endings: a claim is a receipt only if the run is known to have succee
   assert.equal(isFetched(task({ runs: [run(1, "cancelled")] })), false);
   assert.equal(isFetched(task({ runs: [run(1, "succeeded")] })), true);
 });
+
+Deno.test("endings: a downloaded task is remembered for longer if it alone says that its job has ended", () => {
+  const runs = [run(1, "succeeded", { is_fetched: true })];
+  const done = { runs, holders: held("nothing", A), is_acknowledged: true } as const;
+  const days = [task(done), task({ ...done, job_request: "cancel" })]
+    .map((one) => taskExpiryMs(one) / DAY_MS);
+  assert.deepEqual(days, [7, ENDING_DAYS]);
+});

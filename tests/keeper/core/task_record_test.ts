@@ -58,6 +58,7 @@ const anyRecord = fc.record({
     requiredKeys: ["at_ms", "reason"],
   }),
   offered_to: fc.array(worker, { maxLength: 2 }),
+  job_request: fc.constantFrom("stop", "cancel"),
   job_size: small,
   job_withdrawn: small,
 }, { requiredKeys: ["holders", "runs"] })

@@ -1,4 +1,4 @@
-/** Simulates the cancellation of a large batch whose submitting command was killed. */
+/** Simulates the cancellation of a large batch whose submitting command was killed, or still uploads. */
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { isFinished, taskState } from "../../../../lib/keeper/core/task_record.ts";
@@ -49,3 +49,35 @@ Deno.test("plans: no video starts once a killed submitter's batch is cancelled",
   deepEqual([worker.work, worker.inputs.size, room.requests.size], [undefined, 0, 0]);
   deepEqual(ids.flatMap((id) => canceller.scheduler.operationsOf(id)), []);
 });
+
+for (const how of ["cancel", "stop"] as const) {
+  Deno.test(`plans: after a ${how} from another computer, no further video of a batch starts`, () => {
+    const stage = new ScriptedStage();
+    const { room, referee } = stage;
+    const worker = stage.add("w1", "worker");
+    const laptop = stage.add("ann", "laptop");
+    const ids = [1, 2, 3, 4].map((number) => taskIdIn(INFO.id, number));
+    const first = taskIdIn(INFO.id, 1);
+    const owner = { client_id: laptop.id, pass: { name: "ann", key: "", made_at: 0 } };
+    const infos = ids.map((id) => ({ ...INFO, id, owner, count: 4, submitted_at_ms: room.wallMs }));
+    const keeper = stage.start(worker);
+    const submitter = stage.start(laptop);
+    for (const info of infos.slice(0, 1)) submitter.submit(info);
+    while (worker.runs.length === 0) stage.wait(1);
+
+    // The laptop is away, so only the worker can refuse the videos that it sends later.
+    stage.crash(laptop);
+    for (const info of infos) referee.of(info).isCancelled = true;
+    keeper.step({ type: "record_update", id: first, record: { request: how, job_request: how } });
+    stage.wait(SPREAD_S);
+    laptop.journal.clear();
+    const returned = stage.start(laptop);
+    for (const info of infos.slice(1)) returned.submit(info);
+    stage.wait(120);
+
+    equal(worker.runs.length, 1);
+    const states = [...returned.scheduler.tasks].map(taskState);
+    deepEqual(states, ["cancelled", "cancelled", "cancelled"]);
+    equal(worker.runs[0]?.end?.state, how === "stop" ? "succeeded" : "cancelled");
+  });
+}

@@ -17,7 +17,8 @@
  *  4. No keeper starts a run if a worker in its reach knew that the task is cancelled or downloaded,
  *     knew that it has failed, or had its result, either before the keeper returned or for 15 seconds.
  *     A worker that has forgotten a closed task still counts toward the keepers that it knew of, and
- *     toward a laptop that knew of it. So does a worker that was replaced in an orderly way.
+ *     toward a laptop that knew of it. So does a worker that was replaced in an orderly way. No keeper
+ *     starts any task of a batch once it has heard that the whole batch was cancelled.
  *  5. No keeper deletes a result that was neither downloaded nor cancelled, however old it is.
  *  6. A free GPU goes to a person who has no more GPUs than any other who waits for it, and in a calm
  *     room the pool's demand covers every task that could start.
@@ -131,6 +132,8 @@ export class PlanReferee {
   readonly network: NetworkReferee;
   readonly #room: SimRoom;
   readonly #histories = new Map<JobId, History>();
+  /** For each batch that was cancelled as a whole, the open tasks that its canceller knew. */
+  readonly #cancelledBatches = new Map<JobId, readonly JobId[]>();
   #demandMetAt: SimTime | undefined;
 
   constructor(room: SimRoom) {
@@ -182,6 +185,13 @@ export class PlanReferee {
     );
   }
 
+  cancellingBatch(job: JobId, known: readonly JobId[]): void {
+    this.#cancelledBatches.set(job, known);
+    for (const history of this.histories) {
+      history.isCancelled ||= parentJobId(history.info.id) === job;
+    }
+  }
+
   started(run: SimRun | undefined, start: Start): void {
     const runs = run && this.of(run.info).runs;
     if (run === undefined || runs?.includes(run) !== false) return;
@@ -230,6 +240,9 @@ export class PlanReferee {
     const { witnesses, forgotten } = this.of(info);
     this.network.committing(keeper, info);
     this.#noteEvent(info.id, `start ${runKey(details.run)}`);
+    const hasHeardOfCancellation = this.#cancelledBatches.get(parentJobId(info.id))
+      ?.some((id) => keeper.journal.get(id)?.record.request === "cancel");
+    check(!hasHeardOfCancellation, 4, task, `is started by ${keeper.name} in a cancelled batch`);
     const isExecuted = this.runOf(info.id, details.run) === undefined;
     for (const [witness, { since, task: known }] of isExecuted ? witnesses : []) {
       // A pool's worker may have come back with an empty folder.

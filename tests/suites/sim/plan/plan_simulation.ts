@@ -10,7 +10,7 @@ import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../../lib/base/time.ts";
 import { SPARE_DAYS } from "../../../../lib/files/core/retention.ts";
 import { ENDING_DAYS } from "../../../../lib/keeper/core/task_expiry.ts";
 import { isClosedTask, isFinished, taskState } from "../../../../lib/keeper/core/task_record.ts";
-import { taskIdIn, type TaskInfo } from "../../../../lib/protocol/job/task.ts";
+import { parentJobId, taskIdIn, type TaskInfo } from "../../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../../lib/protocol/name/name.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
@@ -75,6 +75,11 @@ export function joinsLate(seed: number): boolean {
   return replacesWorkers(seed) && seed > 1_000 && seed % 5 < 2;
 }
 
+/** Returns whether a seed's owner cancels whole batches from the second computer. */
+export function cancelsBatches(seed: number): boolean {
+  return seed > 1_000 && seed % 13 < 3;
+}
+
 /** Runs one seed. `virtualMs` excludes the days on which every machine is off. */
 export function simulatePlans(
   options: PlanOptions,
@@ -106,6 +111,7 @@ class PlanWorld implements ReplacedWorld {
   readonly #neglected = new Set<JobId>();
   readonly #hasInputFaults: boolean;
   readonly #isReplaced: boolean;
+  readonly #cancelsBatches: boolean;
   readonly #network: NetworkFaults;
   readonly #hasOnlyNetworkFaults: boolean;
   #isTroubled = true;
@@ -119,6 +125,7 @@ class PlanWorld implements ReplacedWorld {
     this.code = code;
     this.#hasInputFaults = seed % 4 === 3;
     this.#isReplaced = replacesWorkers(seed);
+    this.#cancelsBatches = cancelsBatches(seed);
     this.joinsLate = joinsLate(seed);
     this.referee = new PlanReferee(room);
     this.#network = new NetworkFaults(room, (action) => this.#later(action));
@@ -148,7 +155,7 @@ class PlanWorld implements ReplacedWorld {
 
   run(): void {
     const { room, referee } = this;
-    this.#startAll(({ role }) => role !== "desktop" || room.oneIn(3));
+    this.#startAll(({ role }) => role !== "desktop" || this.#cancelsBatches || room.oneIn(3));
     this.#trouble();
 
     this.#phase("calm, without the owners");
@@ -285,7 +292,9 @@ class PlanWorld implements ReplacedWorld {
       this.#hasOnlyNetworkFaults ? room.between(2, 6) : room.between(0, 16),
       () => this.#fault(),
     );
-    plan(room.between(this.#hasOnlyNetworkFaults ? -3 : -1, 3), () => this.#cancel());
+    if (!this.#cancelsBatches) {
+      plan(room.between(this.#hasOnlyNetworkFaults ? -3 : -1, 3), () => this.#cancel());
+    }
     plan(this.#hasOnlyNetworkFaults || room.oneIn(3) ? 0 : 1, () => this.#lose());
     plan(room.oneIn(4) ? 0 : room.between(2, 12), () => this.#exceedQuota());
     if (this.#hasInputFaults) plan(room.between(1, 4), () => this.#inputFault());
@@ -318,6 +327,8 @@ class PlanWorld implements ReplacedWorld {
       grace_ms: (pick([2, 20, 60], room.random) ?? 0) * SECOND_MS,
     };
     room.note(`### ${laptop.name} submits ${job}: ${shape}, ${JSON.stringify(terms)}`);
+    const isCancelled = this.#cancelsBatches && this.#isTroubled && shape === "batch";
+    if (isCancelled) room.timeline.after(room.between(0, 15_000), () => this.#cancelBatch(job));
     for (const [at, after] of graph.entries()) {
       const id = graph.length === 1 ? job : taskIdIn(job, at + 1);
       const info: TaskInfo = { ...terms, id, after: after.map((number) => taskIdIn(job, number)) };
@@ -340,6 +351,25 @@ class PlanWorld implements ReplacedWorld {
     const request = room.oneIn(4) ? "stop" : "cancel";
     this.referee.of(task.info).isCancelled ||= request === "cancel";
     keeper?.step({ type: "record_update", id: task.info.id, record: { request } });
+  }
+
+  /** The second computer lists the jobs, and cancels a batch of which it may know only a part. */
+  #cancelBatch(job: JobId): void {
+    const { room, referee } = this;
+    const [desk] = this.#hosts(({ role, state }) => role === "desktop" && state === "on");
+    const keeper = desk && this.keepers.get(desk);
+    keeper?.list();
+    desk?.after(room.between(500, 3_000), () => {
+      const known = [...keeper?.scheduler.tasks ?? []]
+        .filter(({ info }) => parentJobId(info.id) === job);
+      const open = known.filter((task) => !isFinished(taskState(task))).map(({ info }) => info.id);
+      if (!this.#isTroubled || open.length === 0) return;
+      room.note(`### ${desk.name} cancels ${job}, and knows ${known.length} of its tasks`);
+      referee.cancellingBatch(job, open);
+      const record = { request: "cancel", job_request: "cancel" } as const;
+      const inputs = open.map((id) => ({ type: "record_update", id, record } as const));
+      keeper?.step({ type: "batch", inputs });
+    });
   }
 
   #fault(): void {

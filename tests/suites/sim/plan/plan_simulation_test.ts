@@ -1,7 +1,7 @@
 /** Runs a small sample of the plan simulation. `deno task simulate --plans` runs more. */
 
 import assert from "node:assert/strict";
-import { joinsLate, replacesWorkers, simulatePlans } from "./plan_simulation.ts";
+import { cancelsBatches, joinsLate, replacesWorkers, simulatePlans } from "./plan_simulation.ts";
 
 Deno.test("plans: 30 seeds keep the invariants, and a third of them evict inputs", () => {
   let evicting = 0;
@@ -29,6 +29,13 @@ Deno.test("plans: 20 seeds stop workers before their replacements have joined, a
     const { violation } = simulatePlans({ seed });
     assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
   }
+});
+
+Deno.test("plans: a seed that cancels whole batches keeps the invariants", () => {
+  const seed = 1_001;
+  assert.ok(cancelsBatches(seed));
+  const { violation } = simulatePlans({ seed });
+  assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
 });
 
 Deno.test("plans: a seed always has the same trace", () => {
