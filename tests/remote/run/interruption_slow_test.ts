@@ -219,10 +219,10 @@ test(
     const result = await endOf(submit(signaling, { ...request, watch, reattachMs: 20_000 }));
     ok(!(result instanceof Error), String(result));
     equal(lost, 1);
-    // By the time of the cut, more than the first block may have been written.
+    // The worker had confirmed half of the second block, and must keep that too.
     const [first, second = 0] = wanted;
-    deepEqual([wanted.length, first, second % BLOCK_BYTES], [2, frames.length, 9], wanted.join());
-    ok(second <= frames.length - BLOCK_BYTES, `${second} bytes again`);
+    deepEqual([wanted.length, first], [2, frames.length], wanted.join());
+    ok(second < frames.length - 1.5 * BLOCK_BYTES, `${second} bytes again`);
     const [job] = await Array.fromAsync(Deno.readDir(join(worker.folder, "jobs")));
     const arrived = join(worker.folder, "jobs", job?.name ?? "", "seen", SCRIPTED.package);
     deepEqual(await Deno.readFile(arrived), frames);
