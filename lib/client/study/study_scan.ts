@@ -113,18 +113,18 @@ class StudyRecords {
     this.leftOut = new Map(tree.leftOut);
   }
 
-  async read({ recordings }: StudyLedger, copyFolders: readonly string[]): Promise<void> {
+  async read(ledger: StudyLedger, copyFolders: readonly string[]): Promise<void> {
     const own = this.#tree.folders;
     for (const folder of own) this.folders.set(folder, (await this.#disk.names(folder)).files);
     for (const folder of own) await this.#readFolder(folder);
     const named = [
       ...copyFolders,
       ...this.copies.map(({ record }) => dirname(record.source)),
-      ...Object.values(recordings).map(({ source }) => dirname(resolve(this.#home, source))),
+      ...Object.values(ledger.recordings).map(({ source }) => dirname(resolve(this.#home, source))),
       ...this.marks.map(({ file }) => dirname(file)),
     ];
     for (const folder of new Set(named)) await this.#readFolder(await this.#asWalked(folder));
-    await this.#followLinks();
+    await this.#followLinks(ledger);
     for (const folder of new Set(this.copies.map(({ path }) => dirname(path)))) {
       await this.#readFolder(folder);
     }
@@ -173,7 +173,7 @@ class StudyRecords {
   }
 
   /** A folder of copies is found by its ID, wherever it has been moved within the study. */
-  async #followLinks(): Promise<void> {
+  async #followLinks({ review_folders: remembered = {} }: StudyLedger): Promise<void> {
     const links: { folder: string; linked: string; path: string; id: string | undefined }[] = [];
     for (const [folder, record] of [...this.folderRecords]) {
       for (const link of copyLinksOf(record)) {
@@ -181,12 +181,17 @@ class StudyRecords {
         links.push({ folder, linked, path: await this.#follow(folder, linked, link), id: link.id });
       }
     }
+    const own = links.filter(({ folder }) => this.folders.has(folder));
+    for (const [id, link] of Object.entries(remembered)) {
+      const path = await this.#asWalked(resolve(this.#home, link));
+      if (own.some((one) => one.id === id || one.path === path)) continue;
+      await this.#readFolder(path);
+      own.push({ folder: this.#home, linked: path, path, id });
+    }
     const ids = new Set(this.folderRecords.values().map(({ id }) => id));
-    const reached = new Set(links.map(({ path }) => this.folderRecords.get(path)?.id));
+    const reached = new Set([...links, ...own].map(({ path }) => this.folderRecords.get(path)?.id));
     const missing = new Map<string, found.Missing>();
-    for (
-      const { folder, linked, path, id } of links.filter((one) => this.folders.has(one.folder))
-    ) {
+    for (const { folder, linked, path, id } of own) {
       const at = this.unreadable.findIndex((fault) =>
         fault.isFolder ? isWithin(fault.path, path) : fault.path === join(path, FOLDER_RECORD)
       );
@@ -210,8 +215,18 @@ class StudyRecords {
       this.copies.some((copy) => hasId(copy.folder) && dirname(copy.record.source) === folder);
     if (place === undefined || !isAbsolute(place) || hasId(linked) || isRenamed) return linked;
     const original = await this.#asWalked(place);
+    if (isWithin(this.#home, linked) && await this.#servesOtherStudy(original)) return linked;
     await this.#readFolder(original);
     return original;
+  }
+
+  /** Returns whether a review's predictions are still outside this study, which is then only a copy. */
+  async #servesOtherStudy(review: string): Promise<boolean> {
+    for (const { record: { source } } of await copiesListedIn(this.#disk, review)) {
+      const isOwn = this.folders.has(await this.#asWalked(dirname(source)));
+      if (!isOwn && (await this.#disk.file(source)).state !== "absent") return true;
+    }
+    return false;
   }
 
   async #spelled(path: string): Promise<string> {

@@ -170,7 +170,7 @@ async function recordingLines(
 /** Returns whole sentences, which do not name the recording. A conflict needs several lines. */
 function problemText(
   problem: TableProblem,
-  { scan }: DecidedStudy,
+  { scan, recordings }: DecidedStudy,
   edited: string,
 ): string | undefined {
   const command = exportCommand(scan.home);
@@ -180,10 +180,15 @@ function problemText(
     case "unreadable":
       return unreadableText(problem.fault);
     case "lost": {
-      const { path, isCorrected, left } = problem;
+      const { path, sha256, isCorrected, left } = problem;
       const other = otherStudiesIn(scan).find((folder) => isWithin(folder, path));
       if (other) return `${shownPath(other)} has become a study of its own, with its own tables.`;
       if (isCorrected && left) return lossText(path, `${command} ${useFlag(left.path)}`);
+      const owner = recordings.find(({ files }) => files.some((file) => file.sha256 === sha256));
+      if (owner?.video.place && !left) {
+        const video = shownPath(owner.video.place);
+        return `Its own video has gone, so its poses now count as a version of ${video}.`;
+      }
       const choice = left && ` To use the others, run: ${command} ${useFlag(dirname(left.path))}`;
       return `The ${isCorrected ? "corrections" : "predictions"} are no longer in ${
         shownPath(dirname(path))

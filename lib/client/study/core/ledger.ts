@@ -103,6 +103,8 @@ export const ledgerSchema = z.object({
   runs: z.record(z.string(), runSchema),
   /** By the name of their tables, without an extension. */
   recordings: z.record(innerPathSchema, entrySchema),
+  /** The folders of reviews outside the study, by their IDs. The records that link to them may leave it. */
+  review_folders: z.record(z.string(), z.string()).optional(),
   /** The versions that the user has decided against. */
   aside: z.array(z.string()),
   /** The folders of copies that the user has dropped, together with their later files. */

@@ -141,10 +141,12 @@ function matchEntries(groups: readonly RunGroup[], { recordings }: StudyLedger):
     const byKey = Map.groupBy(open, ({ entry }) => keyOf(entry));
     for (const group of groups.filter(({ last }) => last === undefined)) {
       const parts = partsOf(group.runs);
-      group.last = keysOf(group).flatMap((key) => byKey.get(key) ?? []).find((one) =>
+      const fitting = keysOf(group).flatMap((key) => byKey.get(key) ?? []).filter((one) =>
         open.has(one) && (parts.size === 0 || one.entry.parts.length === 0 ||
           one.entry.parts.some((part) => parts.has(part)))
       );
+      // If two copies of a video have become one recording, each export must keep the same entry.
+      group.last = mostAlike(fitting, ({ entry }) => likeness(entry.video, group.video.path));
       if (group.last !== undefined) open.delete(group.last);
     }
   };

@@ -34,12 +34,26 @@ export type Choices =
   | RefusedChoice;
 
 /** Returns a copy of the ledger that also knows every run of the study, whatever becomes of its records. */
-export function ledgerWithRuns({ ledger, scan, recordings, outliers }: DecidedStudy): StudyLedger {
-  const next = structuredClone(ledger);
+export function ledgerWithRuns(study: DecidedStudy): StudyLedger {
+  const { ledger, scan, recordings, outliers } = study;
+  const next = { ...structuredClone(ledger), review_folders: reviewFolders(study) };
   const results = outliers.map(({ run }) => run)
     .filter((run) => run.results.some(({ path }) => isInside(scan, path)));
   for (const run of [...recordings.flatMap(({ runs }) => runs), ...results]) remember(next, run);
   return next;
+}
+
+/** A folder stays in the ledger while it is away, and for as long as it has copies of a recording. */
+function reviewFolders({ ledger, scan, recordings }: DecidedStudy): Record<string, string> {
+  const { paths, home, folders, folderRecords } = scan;
+  const away = Object.entries(ledger.review_folders ?? {})
+    .filter(([, folder]) => !folderRecords.has(paths.resolve(home, folder)));
+  const all = Object.fromEntries(away);
+  for (const { folder } of recordings.flatMap(({ runs }) => runs.flatMap(({ copies }) => copies))) {
+    const id = folderRecords.get(folder)?.id;
+    if (id !== undefined && !folders.has(folder)) all[id] = paths.recordedPath(home, folder);
+  }
+  return all;
 }
 
 function remember(ledger: StudyLedger, run: PoseRun): KnownRun {

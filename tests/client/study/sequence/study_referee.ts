@@ -94,8 +94,10 @@ export class StudyReferee {
         if (poses.isPartial) this.#stopped.add(keyOf(poses));
       }
     }
+    // Opening a review's copies where they lie tells no study that they have moved.
+    const isReopened = source === target && this.#reviewFolders.some(({ now }) => now === target);
     // A new review in the place of a missing folder starts over.
-    if (verb === "review" && existsSync(join(target, RECORD))) {
+    if (verb === "review" && !isReopened && existsSync(join(target, RECORD))) {
       const others = this.#reviewFolders.filter(({ made }) => made !== target);
       this.#reviewFolders = [...others, { made: target, now: target }];
     }
@@ -218,8 +220,8 @@ export class StudyReferee {
     const versions = [...listed, ...listed.flatMap((path) => this.#offeredBeside(path, report))];
     const said = report.problems.join("\n");
     if (row.problem === "other_video") {
-      const video = own.findLast((path) =>
-        path.endsWith(".mp4") && said.includes(`${basename(path)} is not the video`)
+      const video = world.files(".mp4").find((path) =>
+        said.includes(`${shownPath(path)} is not the video`)
       );
       ok(video !== undefined, `the owner cannot settle: ${said}`);
       const output = join(dirname(report.folder), `again${++this.#retracked}`);
