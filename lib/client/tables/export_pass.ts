@@ -23,7 +23,7 @@ import { isReady, listRows } from "./core/table_rows.ts";
 import { findUntrackedVideos, type UntrackedVideo } from "./core/untracked_videos.ts";
 import { type ExportSummary, summarize, type SummaryContext } from "./export_summary.ts";
 import type { ExportOptions } from "./export_types.ts";
-import { refusedChoiceText } from "./problem_text.ts";
+import { refusedChoiceText } from "./question_text.ts";
 import { StudyFiles } from "./study_files.ts";
 import { readSubmittedVideos } from "./submitted_videos.ts";
 import { TableDrafts } from "./table_drafts.ts";

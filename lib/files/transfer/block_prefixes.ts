@@ -88,7 +88,7 @@ export class BlockPrefixes {
     }
   }
 
-  /** Deletes all prefixes of the transfer's files, whoever has sent them. */
+  /** Deletes all prefixes of the transfer's files, from any sender. */
   async discard(): Promise<void> {
     const stored = this.#namesByDigest();
     for (const name of this.#files.flatMap(({ sha256 }) => stored.get(sha256) ?? [])) {
