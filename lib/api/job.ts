@@ -17,6 +17,7 @@ import {
   type RoomConnection,
 } from "../client/connection/job_context.ts";
 import { followJob, type FollowOptions } from "../client/follow/following.ts";
+import { noteRefusal } from "../client/local/refused_downloads.ts";
 import type {
   DownloadOptions,
   JobStatus,
@@ -57,7 +58,7 @@ import { findMissingModels, missingFromDownload } from "../client/tasks/missing_
 import { RunPeek } from "../client/tasks/run_peek.ts";
 import type { FollowResult, JobResults } from "../client/view/follow_result.ts";
 import type { ObservedEvent } from "../client/view/job_event.ts";
-import type { Submission } from "../client/view/submission_record.ts";
+import type { Submission } from "../results/submission_record.ts";
 import type { JobView } from "../client/view/task_view.ts";
 
 const REATTACH_MS = parseJobOptions({}).reattach * SECOND_MS;
@@ -294,8 +295,8 @@ export class Job implements PublicJob {
   }
 
   /** Records why the results cannot be saved, for the list of jobs. */
-  async recordRefusal(reason: string): Promise<void> {
-    await this.#room.store.refusals.add(this.id, reason, this.#room.options.log);
+  recordRefusal(reason: string): void {
+    noteRefusal(this.#room.store.records, this.id, reason, this.#room.options.log);
   }
 
   /**

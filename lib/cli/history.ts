@@ -69,7 +69,7 @@ async function withOwnFacts(runs: readonly PastRun[], io: Io): Promise<PastRun[]
   const flagged: PastRun[] = [];
   for (const shared of runs) {
     const run = { ...shared, run_name: await local.runName(shared.job_id) ?? shared.run_name };
-    const saved = await local.flags(run.job_id);
+    const saved = local.flags(run.job_id);
     const own = isSummary(run)
       ? [...saved.keys()]
       : [jobOfRunId(run.job_id), parentJobId(run.job_id)];

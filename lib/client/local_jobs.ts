@@ -1,7 +1,7 @@
 /** Reads this computer's job records, for commands that have no room or have not joined it. */
 
 import type { JobId } from "../base/id.ts";
-import type { RecordedStatus } from "../remote/core/job_state.ts";
+import type { RecordedStatus } from "../protocol/job/saved_progress.ts";
 import type { SavedResults } from "../results/result_folder.ts";
 import { pathKind } from "../os/folder_content.ts";
 import { kindTraits } from "../protocol/job/job_kind.ts";
@@ -11,7 +11,7 @@ import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import { recordedStatus } from "./local/core/local_state.ts";
 import type { SavedRun } from "./local/local_tasks.ts";
 import { LocalStore } from "./local/local_store.ts";
-import type { TaskFlags } from "./local/saved_flags.ts";
+import { savedFlags, type TaskFlags } from "./local/saved_flags.ts";
 import type { LocalModels } from "./models/local_models.ts";
 import type { Review, ReviewOptions } from "./review/review_types.ts";
 import type { StudyOfFolder } from "./study/jobs_in_study.ts";
@@ -87,8 +87,8 @@ export class LocalJobs {
   }
 
   /** Returns the quality flags of a job's tasks, as far as a download or a list has read them. */
-  flags(id: JobId): Promise<TaskFlags> {
-    return this.#store.flags.read(parentJobId(id));
+  flags(id: JobId): TaskFlags {
+    return savedFlags(this.#store.records, id);
   }
 
   /** Returns the local record of a job's run. */
@@ -97,10 +97,10 @@ export class LocalJobs {
   }
 
   /** Returns the runs that were followed here, newest first. */
-  async runs(
+  runs(
     onUnreadable: (reason: string) => void,
-  ): Promise<readonly (SavedRun & { readonly standing: RecordedStatus })[]> {
-    const followed = await this.#store.tasks.followed(onUnreadable);
+  ): readonly (SavedRun & { readonly standing: RecordedStatus })[] {
+    const followed = this.#store.tasks.followed(onUnreadable, () => true);
     return followed.map((local) => ({ ...local.run, standing: recordedStatus(local) }));
   }
 

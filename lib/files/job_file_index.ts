@@ -12,9 +12,7 @@ export type JobStamps = ReadonlyMap<JobId, string | undefined>;
 
 /** The files of one kind. */
 export interface IndexedFiles<Summary> {
-  readonly folder: string;
-  /** What follows the job's ID in a file's name. */
-  readonly ending: string;
+  readonly stamps: JobStamps;
   readonly cache: StampedCache<Summary>;
   /** Reads a job's file. Returns `undefined` if it is empty or gone. */
   summarize(id: JobId): Promise<Summary | undefined> | Summary | undefined;
@@ -26,11 +24,11 @@ export interface IndexedFiles<Summary> {
  * @param onUnreadable Called for each file that cannot be summarized.
  */
 export async function indexJobFiles<Summary>(
-  { folder, ending, cache, summarize }: IndexedFiles<Summary>,
+  { stamps, cache, summarize }: IndexedFiles<Summary>,
   onUnreadable: (reason: string) => void,
 ): Promise<Map<JobId, Summary>> {
   const summaries = new Map<JobId, Summary>();
-  for (const [id, stamp] of jobFileStamps(folder, ending)) {
+  for (const [id, stamp] of stamps) {
     const cached = cache.get(id, stamp);
     try {
       const summary = cached ?? await summarize(id);
@@ -47,10 +45,10 @@ export async function indexJobFiles<Summary>(
 }
 
 /**
- * Returns a function that gives the stamp of each job's file, in a folder whose files change only by
- * being replaced. It returns the same map for as long as the folder itself is unchanged.
+ * Returns a function that gives the stamp of each job's file, in a folder whose own stamp changes with
+ * each of them. It returns the same map for as long as the folder itself is unchanged.
  */
-export function replacedFileStamps(folder: string, ending: string): () => JobStamps {
+export function watchedFileStamps(folder: string, ending: string): () => JobStamps {
   let last: { readonly stamp: string | undefined; readonly stamps: JobStamps } | undefined;
   return () => {
     const stamp = fileStampSync(folder);

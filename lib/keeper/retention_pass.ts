@@ -9,7 +9,7 @@ import { isJobId, type JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { DAY_MS } from "../base/time.ts";
 import type { ClockRecord } from "../files/core/clock_gaps.ts";
-import { COUNT_MAX, type Retained, SPARE_DAYS } from "../files/core/retention.ts";
+import { type Retained, SPARE_DAYS } from "../files/core/retention.ts";
 import { isOwnEntry } from "../files/jobs/own_entries.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import { type StoredItem, WorkerStorage } from "../files/jobs/worker_storage.ts";
@@ -20,15 +20,15 @@ import { modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type Run } from "../protocol/job/task.ts";
-import { isUnfetched, JobRecords } from "../remote/run/job_records.ts";
+import { JobRecords, RECORDS_FOLDER } from "../results/job_records.ts";
+import type { RecordSummary } from "../results/record_summary.ts";
 import {
   type DeletionCause,
   dueOnLaptop,
   dueOnWorker,
-  idleRunRecords,
+  type HistoryRecord,
   isOldOnLaptop,
   jobOfFile,
-  type ListedRunRecord,
   type TaskFile,
   type TaskIndex,
   type WorkerListing,
@@ -175,15 +175,26 @@ export async function reviewClientFolder(
   const journals = needsKinds ? [] : await filesIn(folder, ["tasks"]);
   const youngJobs = new Set(journals.filter((file) => !isOld(file)).map(({ id }) => id));
   const isSkipped = (id: JobId) => id !== parentJobId(id) && youngJobs.has(parentJobId(id));
-  const taskFiles = await filesIn(folder, TASK_FOLDERS, isSkipped);
+  const records = new JobRecords(folder);
+  // A record that cannot be read expires with its job.
+  const summaries = await records.summaries(() => {});
+  const files = await filesIn(folder, [...TASK_FOLDERS, RECORDS_FOLDER], isSkipped);
+  const summaryOf = ({ id, type }: TaskFile) =>
+    id && type === "record" ? summaries.get(id) : undefined;
+  const history = files.flatMap((file) => listedHistory(file, summaryOf(file)) ?? []);
+  const historyPaths = new Set(history.map(({ path }) => path));
+  const taskFiles = files.filter(({ path }) => !historyPaths.has(path));
   const wanted = taskFiles.filter((file) => isOld(file) || (needsKinds && file.type === "copy"));
   const index = indexTasks(await readTasks(folder, await jobsToRead(folder, taskFiles, wanted)));
-  const records = (await filesIn(folder, ["."]))
-    .filter(({ path }) => ![...TASK_FOLDERS, ...AGED_FOLDERS].includes(basename(path)));
-  const runRecords = await readRunRecords(folder, idleRunRecords(records, taskFiles, nowMs));
   const caches = await filesIn(folder, AGED_FOLDERS);
-  const due = dueOnLaptop({ taskFiles, runRecords, caches }, index, nowMs);
-  return [...records, ...taskFiles, ...caches].map((file) => reviewedFile(file, index, due));
+  const due = dueOnLaptop({ taskFiles, history, caches }, index, nowMs);
+  return [...files, ...caches].map((file) => {
+    const item = reviewedFile(file, index, due);
+    const { id } = file;
+    const hasRuns = summaryOf(file)?.runs.length;
+    if (id === undefined || !hasRuns || historyPaths.has(file.path)) return item;
+    return { ...item, remove: () => Promise.try(() => records.keepOnlyRuns(id)) };
+  });
 }
 
 /** Returns the jobs of the `wanted` files, and the unsettled jobs, which may need their results. */
@@ -193,17 +204,16 @@ async function jobsToRead(folder: string, all: TaskFile[], wanted: TaskFile[]): 
   return own.size === 0 ? [] : [...jobsOf(all).difference(await settledJobs(folder)).union(own)];
 }
 
-/** Run records never expire. Only those beyond `COUNT_MAX` are removed, so fewer are not even read. */
-async function readRunRecords(folder: string, files: TaskFile[]): Promise<ListedRunRecord[]> {
-  const listed: ListedRunRecord[] = [];
-  for (const file of files.length > COUNT_MAX ? files : []) {
-    const record = file.id && await new JobRecords(folder).find(file.id).catch(() => undefined);
-    if (record === undefined) continue;
-    const { standing, started_at_ms: sinceMs } = record;
-    const hasFailed = standing === "failed" || standing === "lost";
-    listed.push({ ...file, sinceMs, hasFailed, isUnfetched: isUnfetched(record) });
-  }
-  return listed;
+/** Describes a record that has only runs, because its job has expired or was submitted elsewhere. */
+function listedHistory(file: TaskFile, summary?: RecordSummary): HistoryRecord | undefined {
+  if (summary?.submission !== null || summary.runs.length === 0) return undefined;
+  const unfetched = summary.runs.filter((run) => !run.isDownloaded && run.standing !== "cancelled");
+  return {
+    ...file,
+    sinceMs: Math.max(...summary.runs.map(({ started_at_ms }) => started_at_ms)),
+    isUnfetched: unfetched.length > 0,
+    hasFailed: unfetched.every(({ standing }) => standing === "failed" || standing === "lost"),
+  };
 }
 
 /** Returns why a time cannot be trusted, or `undefined` if another clock confirms it. */
@@ -235,7 +245,7 @@ export async function pruneClientFolder(
     const items = await reviewClientFolder(folder, nowMs, { needsKinds: false });
     const { due, doubt } = await confirmDue(items, nowMs, checkClock);
     if (doubt !== undefined) log.write("warning", doubt, { event: "expiry_postponed" });
-    for (const { path } of due) await removeTree(path);
+    for (const { remove } of due) await remove(NOT_NEEDED);
     if (items.length - due.length <= ALWAYS_PRUNED_MAX) return;
     await Deno.mkdir(dirname(marker), { recursive: true, mode: 0o700 });
     await Deno.writeTextFile(marker, "");
@@ -244,7 +254,11 @@ export async function pruneClientFolder(
   }
 }
 
-const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed", "flags", "seen", "refused"];
+const TASK_FOLDERS = ["tasks", "copies"];
+const FILE_TYPES: Readonly<Record<string, TaskFile["type"]>> = {
+  copies: "copy",
+  [RECORDS_FOLDER]: "record",
+};
 const AGED_FOLDERS = [CACHE_FOLDER, "studies"];
 
 async function filesIn(
@@ -260,7 +274,7 @@ async function filesIn(
       const path = join(folder, kind, name);
       const sinceMs = await modifiedMs(path);
       const isJournal = kind === "tasks" && name.endsWith(".jsonl");
-      const type = isJournal ? "journal" : kind === "copies" ? "copy" : "other";
+      const type = isJournal ? "journal" : FILE_TYPES[kind] ?? "other";
       if (sinceMs !== undefined) files.push({ id, path, sinceMs, type });
     }
   }

@@ -5,7 +5,7 @@ import { z } from "zod";
 import type { JobId } from "../base/id.ts";
 import { SILENT_LOG } from "../base/log.ts";
 import { cacheFormat, StampedCache } from "../files/stamped_cache.ts";
-import { indexJobFiles } from "../files/job_file_index.ts";
+import { indexJobFiles, jobFileStamps } from "../files/job_file_index.ts";
 import { isSettledJob, latestStartMs } from "./core/settled_job.ts";
 import { TaskStore } from "./task_store.ts";
 
@@ -15,8 +15,7 @@ const FORMAT = cacheFormat("settled", z.number().or(z.literal("open")));
 export async function settledJobs(jobsFolder: string): Promise<Map<JobId, number>> {
   // An unreadable journal counts as unsettled. The keeper reports the error when it loads the job.
   const index = await indexJobFiles({
-    folder: join(jobsFolder, "tasks"),
-    ending: ".jsonl",
+    stamps: jobFileStamps(join(jobsFolder, "tasks"), ".jsonl"),
     cache: new StampedCache(jobsFolder, FORMAT),
     summarize(id) {
       const tasks = new TaskStore(jobsFolder, SILENT_LOG).read(id);

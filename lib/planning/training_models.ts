@@ -5,7 +5,7 @@ import { z } from "zod";
 import type { JobId } from "../base/id.ts";
 import { detail, notice, type UserNote } from "../base/note.ts";
 import { badInput, UsageError } from "../base/usage_error.ts";
-import type { JobRecord } from "../remote/run/job_records.ts";
+import type { RunNotes } from "../results/task_notes.ts";
 import { ResultFolder } from "../results/result_folder.ts";
 import { shownPath } from "../os/shown_path.ts";
 import type { Publication } from "../protocol/job/publication.ts";
@@ -108,8 +108,8 @@ function requirePipeline(jobId: JobId, types: readonly string[]): void {
 }
 
 /** A run, with the place and the files of its last download. */
-interface DownloadedRun extends Pick<JobRecord, "job_id" | "request_facts"> {
-  readonly saved: (JobRecord["fetched_to"] & JobRecord["home"]) | undefined;
+interface DownloadedRun extends Pick<RunNotes, "job_id" | "request_facts"> {
+  readonly saved: (RunNotes["fetched_to"] & RunNotes["home"]) | undefined;
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { dirname, extname, resolve } from "node:path";
 import { videoPattern } from "../base/video_type.ts";
-import type { SubmittedTask } from "../client/view/submission_record.ts";
+import type { SubmittedTask } from "../results/submission_record.ts";
 import type { FileGroup } from "../results/provenance.ts";
 import { infoIfPresent, pathKind } from "../os/folder_content.ts";
 import { fingerprintFile } from "../sleap/labels/fingerprint.ts";

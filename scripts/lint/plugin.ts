@@ -18,7 +18,6 @@ import { layers } from "./layers.ts";
 import { plainStatements } from "./plain_statements.ts";
 import { platformCalls } from "./platform_calls.ts";
 import { purity } from "./purity.ts";
-import { taskFiles } from "./task_files.ts";
 
 const plugin: Deno.lint.Plugin = {
   name: "house",
@@ -29,7 +28,6 @@ const plugin: Deno.lint.Plugin = {
     doors,
     absence,
     "job-api": jobApi,
-    "task-files": taskFiles,
     "platform-calls": platformCalls,
     "file-name": fileName,
     "opening-sentence": openingSentence,

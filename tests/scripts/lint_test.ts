@@ -206,20 +206,6 @@ testRule("job-api", {
   ],
 });
 
-testRule("task-files", {
-  kept: [
-    caseOf("lib/client/local/a.ts", 'import { TaskStore } from "../../keeper/task_store.ts";'),
-    caseOf("lib/keeper/a.ts", 'import { TaskStore } from "./task_store.ts";'),
-    caseOf("lib/api/a.ts", "export const a = [].toString;"),
-  ],
-  breaks: [
-    caseOf("lib/client/watch/a.ts", 'import { TaskStore } from "../../keeper/task_store.ts";'),
-    caseOf("lib/api/a.ts", 'import { JobRecords as A } from "../remote/run/job_records.ts";'),
-    caseOf("lib/api/a.ts", 'import { readProvenance } from "../remote/run/provenance.ts";'),
-    caseOf("lib/api/a.ts", "export const a = folder.stagingFolder;"),
-  ],
-});
-
 testRule("doors", {
   kept: [
     caseOf("lib/mesh/replica/automerge.ts", 'import * as A from "@automerge/automerge/slim";'),

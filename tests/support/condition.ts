@@ -23,7 +23,7 @@ export async function until(what: string, holds: () => boolean, limitMs?: number
 }
 
 /** Runs `body` with a temporary folder, and removes it afterwards. */
-export async function withFolder<T>(body: (folder: string) => Promise<T>): Promise<T> {
+export async function withFolder<T>(body: (folder: string) => T | Promise<T>): Promise<T> {
   const folder = await Deno.makeTempDir();
   try {
     return await body(folder);

@@ -45,8 +45,8 @@ export async function knownNames(
     );
   }
   const room = await askRoom(flags, quiet).catch(() => undefined);
-  const records = await stored.runs(quiet.err);
   if (room === undefined) {
+    const records = stored.runs(quiet.err);
     return new Map(records.map(({ worker }) => [workerArgument(worker), "used before"]));
   }
   const workers = room.workers.filter(({ status }) => status !== "left");

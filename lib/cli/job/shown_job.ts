@@ -150,7 +150,7 @@ export async function requireFreeResultsFolder(
     const folder = await job.ownFolder(output);
     if (folder !== undefined) {
       await requireNewFolder(folder).catch(async (error: unknown) => {
-        if (error instanceof UsageError) await job.recordRefusal(error.message);
+        if (error instanceof UsageError) job.recordRefusal(error.message);
         throw error;
       });
     }

@@ -72,7 +72,7 @@ export async function collectBundle(
 
 async function sentJobs(home: string): Promise<unknown> {
   const unreadable: string[] = [];
-  const records = await new LocalJobs(jobsFolderIn(home)).runs((why) => unreadable.push(why));
+  const records = new LocalJobs(jobsFolderIn(home)).runs((why) => unreadable.push(why));
   const sent = records.map(({ job_id, worker, started_at_ms, standing }) => (
     { job_id, worker, started_at_ms, standing }
   ));

@@ -25,7 +25,7 @@ import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { FollowedLocalTask, LocalTask, SavedRun } from "../local/local_tasks.ts";
 import { missingJobFailure, type WorkerRefusal } from "../view/missing_job.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 import type { TaskView } from "../view/task_view.ts";
 
 /** The `kind` of a task that represents an old job, whose real kind is unknown. */

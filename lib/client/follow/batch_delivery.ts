@@ -26,7 +26,7 @@ import type { FollowResult } from "../view/follow_result.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
 import { partialPredictionsIn, StoppedVideo } from "../view/partial_results.ts";
 import { readFindings } from "../view/prediction_accuracy.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 import { exportsAmong, makersOf, readPlacedVideos } from "./batch_quality.ts";
 import { reportBatch } from "./batch_report.ts";
 import type { Delivery } from "./delivery.ts";
@@ -269,7 +269,7 @@ export class BatchDelivery implements Delivery {
       hasReplaced: this.#hasReplaced,
     };
     const { videos, quality } = await reportBatch(this.#id, { videos: warned, placed, all }, table);
-    for (const id of this.#unassessed) await store.tasks.markAssessed(id);
+    store.tasks.markUnassessed(this.#unassessed, false);
     const jobId = this.#hasTasks ? this.#id : undefined;
     const makers = makersOf(all);
     const order = new Map(all.map(({ place }, at) => [place.predictions, at]));
@@ -314,7 +314,7 @@ export class BatchDelivery implements Delivery {
 
   #markUnassessed(id: JobId): void {
     if (!this.#observer.appendsQuality) return;
-    this.#context.store.tasks.markUnassessed(id);
+    this.#context.store.tasks.markUnassessed([id], true);
     this.#unassessed.push(id);
   }
 

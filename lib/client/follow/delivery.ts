@@ -6,7 +6,7 @@
 import type { SubmissionEvent } from "../../remote/run/event.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import type { Note } from "../view/job_event.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 import type { TaskDriver } from "./task_driver.ts";
 
 /** Delivers the results of one job. `input` is an index into the job's plan. */

@@ -10,6 +10,7 @@ import { downloadedQuality } from "../../sleap/quality/result_quality.ts";
 import { flagKinds, type VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { isQualityFile } from "../../sleap/runner/result_files.ts";
 import type { LocalStore } from "../local/local_store.ts";
+import { saveFlags } from "../local/saved_flags.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 
 /** Saves the flags that the job's summary shows. A failure is only logged. */
@@ -21,9 +22,7 @@ export async function saveDownloadedFlags(
 ): Promise<void> {
   try {
     const tasks = await rowsByTask(id, end, store);
-    for (const [jobId, own] of Map.groupBy(tasks, ([task]) => parentJobId(task))) {
-      await store.flags.add(jobId, new Map(own.map(([task, rows]) => [task, flagKinds(rows)])));
-    }
+    saveFlags(store.records, new Map([...tasks].map(([task, rows]) => [task, flagKinds(rows)])));
   } catch (error) {
     log.write("warning", `Cannot save the quality flags of ${id}: ${errorMessage(error)}`);
   }

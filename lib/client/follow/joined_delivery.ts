@@ -12,7 +12,7 @@ import { isShard } from "../tasks/task_traits.ts";
 import { recordedInfo } from "../tasks/run_record.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import type { Note } from "../view/job_event.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 import type { Delivery } from "./delivery.ts";
 import type { JoinedJob, ShapeDelivery } from "./shapes/job_shape.ts";
 import { ShardDelivery } from "./shapes/shard_delivery.ts";

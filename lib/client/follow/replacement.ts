@@ -21,7 +21,7 @@ import {
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { replacedFolderOf, setResultsAside } from "../local/replaced_results.ts";
 import { VideoPlace } from "../local/video_place.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 import { isUntouched } from "./earlier_trackings.ts";
 
 /** Returns whether the predictions at a video's place are those that its task replaces. */

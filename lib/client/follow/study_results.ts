@@ -9,7 +9,7 @@ import type { JobContext } from "../connection/job_context.ts";
 import type { EarlierPredictions } from "../local/earlier_predictions.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import { batchRole, type StudyVideo, studyVideos } from "../tasks/study_videos.ts";
-import type { Submission } from "../view/submission_record.ts";
+import type { Submission } from "../../results/submission_record.ts";
 import { readPlacedVideos, type VideoAtPlace } from "./batch_quality.ts";
 
 interface OtherVideoOptions {

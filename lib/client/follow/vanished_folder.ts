@@ -10,6 +10,8 @@ import { shownPath } from "../../os/shown_path.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { LocalStore } from "../local/local_store.ts";
+import { noteRefusal } from "../local/refused_downloads.ts";
+import { sightingsIn } from "../local/seen_results.ts";
 
 /**
  * Warns if a folder that a job's results belong in has gone, and was not found elsewhere.
@@ -31,22 +33,24 @@ export async function checkVanishedFolders(
     !task.is_export && task.error === undefined && (!wanted || wanted.includes(task.id))
   );
   const { outputFolder, layout } = await store.target(id, undefined);
-  const seen = store.predictions.seen.read(job);
-  const isCorrected = tasks.some((task) => seen[task.id]?.corrected);
+  const sightingOf = sightingsIn(store.records);
+  const isCorrected = tasks.some((task) => sightingOf(task.id)?.corrected);
   // A job's own folder is created only by its first download.
   const own = layout || isCorrected ? outputFolder : dirname(outputFolder);
   const folders = Map.groupBy(tasks, ({ stem }) => stem === undefined ? own : dirname(stem));
   const gone = [...folders].filter(([folder]) => !mayExistSync(folder));
   for (const [folder, some] of gone) {
     if (
-      some.map((task) => seen[task.id]?.corrected).every((one) => !one || mayExistSync(one.file))
+      some.map((task) => sightingOf(task.id)?.corrected).every((one) =>
+        !one || mayExistSync(one.file)
+      )
     ) {
       continue;
     }
     const reason =
       `${shownPath(folder)} was moved or deleted, and its predictions had corrections. Run this ` +
       "command in the study's new folder, or add --output to download the uncorrected results.";
-    await store.refusals.add(id, reason, log);
+    noteRefusal(store.records, id, reason, log);
     throw new Failure("no_place", reason);
   }
   for (const [folder, [task]] of gone.slice(0, 1)) {

@@ -12,7 +12,7 @@ import {
   isRenderedVideo,
   provenancePathOf,
 } from "../../sleap/runner/result_files.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 import { VideoPlace, type VideoResults } from "./video_place.ts";
 
 /** The destination of one file's exports. The file itself stands for the predictions. */

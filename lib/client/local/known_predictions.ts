@@ -7,6 +7,7 @@ import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
+import { JobRecords } from "../../results/job_records.ts";
 import { poseOutlineSchema } from "../../sleap/labels/core/pose_outline.ts";
 import {
   poseDifferenceSchema,
@@ -14,7 +15,6 @@ import {
 } from "../../sleap/labels/core/pose_signature.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { isExportedFile } from "../../sleap/runner/result_files.ts";
-import { SeenResults } from "./seen_results.ts";
 
 const countSchema: z.ZodType<PredictionCount> = z.object({
   animals: z.number(),
@@ -50,13 +50,11 @@ const FORMAT = cacheFormat("predictions", factsSchema);
 
 /** The facts that one installation has, in a cache for each folder of predictions. */
 export class KnownPredictions {
-  readonly seen: SeenResults;
-  readonly #jobsFolder: string;
+  readonly records: JobRecords;
   readonly #caches = new Map<string, StampedCache<KnownPrediction>>();
 
-  constructor(jobsFolder: string) {
-    this.seen = new SeenResults(jobsFolder);
-    this.#jobsFolder = jobsFolder;
+  constructor(jobsFolder: string, records = new JobRecords(jobsFolder)) {
+    this.records = records;
   }
 
   get(path: string, stamp: string | undefined): KnownPrediction {
@@ -121,7 +119,7 @@ export class KnownPredictions {
     const folder = dirname(path);
     const cache = this.#caches.get(folder) ??
       new StampedCache(
-        this.#jobsFolder,
+        this.records.folder,
         FORMAT,
         sha256OfText(folder).slice(0, 32),
       );

@@ -3,58 +3,27 @@
  * of it.
  */
 
-import { basename, dirname, join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
-import { isJobId, type JobId } from "../../base/id.ts";
-import { withSharedParts } from "../../base/shared_parts.ts";
-import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
-import { indexJobFiles, jobFileStamps } from "../../files/job_file_index.ts";
+import type { JobId } from "../../base/id.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
-import { namesInSync } from "../../os/folder_content.ts";
-import { mapInGroups } from "../../os/in_groups.ts";
-import { appendFlushedSync } from "../../os/platform/flushing.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { compiledForMany, decodeJson } from "../../protocol/decoding/decode.ts";
-import { kindTraits } from "../../protocol/job/job_kind.ts";
-import {
-  type Submission,
-  type SubmissionHeader,
-  submissionHeaderSchema,
-  type SubmittedTask,
-  submittedTaskSchema,
-} from "../view/submission_record.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
+import { JobRecords } from "../../results/job_records.ts";
+import type { SubmissionSummary } from "../../results/record_summary.ts";
+import type {
+  Submission,
+  SubmissionHeader,
+  SubmittedTask,
+} from "../../results/submission_record.ts";
 import { KnownPredictions } from "./known_predictions.ts";
 import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
 import { MovedFolders, type Relocation } from "./moved_folders.ts";
-import { RefusedDownloads } from "./refused_downloads.ts";
-import { SavedFlags } from "./saved_flags.ts";
 import { SavedStudies } from "./saved_studies.ts";
 import { VideoPlace } from "./video_place.ts";
-
-const nextTaskSchema = compiledForMany(submittedTaskSchema);
-
-const summarySchema = z.object({
-  runName: z.string(),
-  submittedAtMs: z.number(),
-  isTraining: z.boolean(),
-  tasks: z.int(),
-  /** The folders of a batch's predictions. */
-  folders: z.array(z.string()),
-  /** The folder of its first results, if that is a mount point. */
-  mountPoint: z.string().nullable(),
-  /** The output folder of a prediction that is no batch. */
-  singleFolder: z.string().nullable(),
-  isResumed: z.boolean(),
-  /** The folder of the first file, if it only exports. */
-  exportedFolder: z.string().nullable(),
-});
-/** Enough of a submission to tell whether it has to be read. */
-export type SubmissionSummary = z.infer<typeof summarySchema>;
-
-const resumedSchema = z.object({ resume: z.literal(true) });
 
 const pathsSchema = z.looseObject({
   files: z.array(z.string()).optional(),
@@ -62,57 +31,47 @@ const pathsSchema = z.looseObject({
   output: z.string().optional(),
 });
 
-const SUMMARIES = cacheFormat("submissions", summarySchema);
-
-/** The jobs of one installation. A submission is a file of JSON lines: its header, then its tasks. */
+/** The jobs of one installation. */
 export class LocalStore {
+  readonly records: JobRecords;
   readonly tasks: LocalTasks;
-  readonly flags: SavedFlags;
-  readonly refusals: RefusedDownloads;
   readonly studies: SavedStudies;
   readonly predictions: KnownPredictions;
-  readonly #folder: string;
   readonly #moves: MovedFolders;
-  readonly #summaries: StampedCache<SubmissionSummary>;
 
   constructor(folder: string) {
-    this.tasks = new LocalTasks(folder);
-    this.flags = new SavedFlags(folder);
-    this.refusals = new RefusedDownloads(folder);
-    this.studies = new SavedStudies(folder);
-    this.predictions = new KnownPredictions(folder);
-    this.#folder = join(folder, "submitted");
-    this.#moves = new MovedFolders(folder);
-    this.#summaries = new StampedCache(folder, SUMMARIES);
+    this.records = new JobRecords(folder);
+    this.#moves = new MovedFolders(this.records);
+    this.tasks = new LocalTasks(this.records, this.#moves);
+    this.studies = new SavedStudies(folder, this.#moves);
+    this.predictions = new KnownPredictions(folder, this.records);
   }
 
   /**
-   * Adds a task to its job's file, which it creates if necessary.
+   * Adds a task to its job's record, which it creates if necessary.
    *
    * @throws {Error} If the disk fails.
    */
-  addTask(header: SubmissionHeader, task: SubmittedTask): void {
-    const path = this.#pathOf(header.job_id);
-    const lines = pathExistsSync(path) ? [task] : [header, task];
-    Deno.mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
-    const text = lines.map((line) => `${JSON.stringify(line)}\n`).join("");
-    appendFlushedSync(path, text);
+  addTask(header: SubmissionHeader, entry: SubmittedTask): void {
+    const { job_id: id } = header;
+    this.records.add([...this.hasSubmission(id) ? [] : [{ id, header }], { id: entry.id, entry }]);
   }
 
   /** Returns whether a job was submitted from here. */
   hasSubmission(jobId: JobId): boolean {
-    return pathExistsSync(this.#pathOf(jobId));
+    return this.records.read(jobId).header?.job_id === jobId;
   }
 
   /**
    * Returns a job, or `undefined` if it was not submitted from here. If its study has moved, its paths
    * are the present ones.
    *
-   * @throws {Error} If its file is damaged, or from a later release.
+   * @throws {Error} If its record is damaged, or from a later release.
    */
   async submission(jobId: JobId): Promise<Submission | undefined> {
-    const job = await this.#asSubmitted(jobId);
-    if (job === undefined) return undefined;
+    const { header, entries } = this.records.read(jobId);
+    if (header?.job_id !== jobId) return undefined;
+    const job = { ...header, tasks: [...entries.values()] };
     const expected = job.tasks.flatMap(({ id: task, stem, is_export }) =>
       stem === undefined || is_export ? [] : { task, predictions: new VideoPlace(stem).predictions }
     );
@@ -120,42 +79,22 @@ export class LocalStore {
     return relocate ? relocated(job, relocate) : job;
   }
 
-  async #asSubmitted(jobId: JobId): Promise<Submission | undefined> {
-    const path = this.#pathOf(jobId);
-    if (!pathExistsSync(path)) return undefined;
-    // Drop any incomplete last line.
-    const [first, ...rest] = (await Deno.readTextFile(path)).split("\n").slice(0, -1);
-    const read = <T>(text: string, schema: z.ZodType<T>): T => {
-      const line = decodeJson(text, schema);
-      if (line.ok) return line.value;
-      throw new Error(`Cannot read ${path} (delete the file if it is damaged): ${line.reason}`);
-    };
-    if (first === undefined) return undefined;
-    const header = read(first, submissionHeaderSchema);
-    const tasks: SubmittedTask[] = [];
-    for (const text of rest) {
-      tasks.push(withSharedParts(read(text, nextTaskSchema()), tasks.at(-1)));
-    }
-    return { ...header, tasks };
-  }
-
   /**
    * Returns all jobs, or the wanted ones, newest first.
    *
-   * @param onUnreadable Called for each unreadable file.
+   * @param onUnreadable Called for each unreadable record.
    */
   async submissions(
     onUnreadable: (reason: string) => void,
     isWanted = (_id: JobId) => true,
   ): Promise<Submission[]> {
-    const ids = namesInSync(this.#folder).map((name) => basename(name, ".jsonl"));
-    const found = await mapInGroups(
-      ids.filter(isJobId).filter(isWanted),
-      (id) => this.submission(id).catch((error: unknown) => errorMessage(error)),
-    );
-    for (const reason of found.filter((one) => typeof one === "string")) onUnreadable(reason);
-    return found.filter((one) => typeof one === "object")
-      .toSorted((one, other) => other.submitted_at_ms - one.submitted_at_ms);
+    const found: Submission[] = [];
+    for (const [id] of this.records.readAll(onUnreadable, isWanted)) {
+      const job = await this.submission(id)
+        .catch((error: unknown) => onUnreadable(errorMessage(error)));
+      if (job) found.push(job);
+    }
+    return found.sort((one, other) => other.submitted_at_ms - one.submitted_at_ms);
   }
 
   /** Like {@linkcode submissions}, for the jobs whose summary matches. */
@@ -170,55 +109,16 @@ export class LocalStore {
     return wanted.size === 0 ? [] : await this.submissions(onUnreadable, (id) => wanted.has(id));
   }
 
-  /** Returns a summary of each job. Only the files that have changed are read. */
+  /** Returns a summary of each job that was submitted from here. */
   async summaries(onUnreadable: (reason: string) => void): Promise<Map<JobId, SubmissionSummary>> {
-    const summarize = async (id: JobId) => {
-      const job = await this.#asSubmitted(id);
-      const first = job?.tasks[0];
-      const { trains, predicts } = kindTraits(first?.request_facts?.options["kind"]);
-      const { path, mount_point } = first?.destination ?? {};
-      return job && {
-        runName: job.run_name,
-        submittedAtMs: job.submitted_at_ms,
-        tasks: job.tasks.length,
-        isTraining: trains,
-        isResumed: job.is_watched === true || resumedSchema.safeParse(job.description).success,
-        exportedFolder: first?.is_export ? dirname(resolve(first.package)) : null,
-        singleFolder: first && predicts && !job.is_batch ? resolve(first.output_folder) : null,
-        mountPoint: path !== undefined && path === mount_point ? path : null,
-        folders: [
-          ...new Set(job.tasks.flatMap(({ stem }) => stem === undefined ? [] : dirname(stem))),
-        ],
-      };
-    };
-    const summaries = await indexJobFiles({
-      folder: this.#folder,
-      ending: ".jsonl",
-      cache: this.#summaries,
-      summarize,
-    }, onUnreadable);
+    const summaries = new Map<JobId, SubmissionSummary>();
     const relocationAt = this.#moves.known();
-    for (const [id, summary] of summaries) {
+    for (const [id, { submission: summary }] of await this.records.summaries(onUnreadable)) {
+      if (summary === null) continue;
       const relocate = relocationAt(summary.submittedAtMs);
-      if (relocate === undefined) continue;
-      summaries.set(id, {
-        ...summary,
-        folders: summary.folders.map(relocate),
-        singleFolder: summary.singleFolder && relocate(summary.singleFolder),
-        exportedFolder: summary.exportedFolder && relocate(summary.exportedFolder),
-      });
+      summaries.set(id, relocate ? relocatedSummary(summary, relocate) : summary);
     }
     return summaries;
-  }
-
-  /** Returns the stamp of each submission, run record, file of flags and refused download. */
-  fileStamps(): [JobId, string | undefined][] {
-    return [
-      ...jobFileStamps(this.#folder, ".jsonl"),
-      ...this.tasks.recordStamps(),
-      ...this.flags.stamps(),
-      ...this.refusals.stamps(),
-    ];
   }
 
   /** Returns the destination of a job or task: `output`, or else the one chosen at submission. */
@@ -247,12 +147,17 @@ export class LocalStore {
   }
 
   #publicationPathOf(id: JobId): string {
-    return join(dirname(this.#folder), "published", `${id}.json`);
+    return join(this.records.folder, "published", `${id}.json`);
   }
+}
 
-  #pathOf(jobId: JobId): string {
-    return join(this.#folder, `${jobId}.jsonl`);
-  }
+function relocatedSummary(summary: SubmissionSummary, relocate: Relocation): SubmissionSummary {
+  return {
+    ...summary,
+    folders: summary.folders.map(relocate),
+    singleFolder: summary.singleFolder && relocate(summary.singleFolder),
+    exportedFolder: summary.exportedFolder && relocate(summary.exportedFolder),
+  };
 }
 
 /** Returns a submission with the paths that its study has now. */

@@ -1,21 +1,18 @@
 /**
- * Reads everything that this computer has stored about a task: its journal, its run record, the
- * provenance of its predictions, its staging folder and a watch's marker. Other code asks here instead
- * of reading these, which a lint rule enforces. It never contacts a worker.
+ * Reads a task's journal, its job's record, the provenance of its predictions and its staging folder. It
+ * never contacts a worker.
  */
 
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../base/log.ts";
-import { mayExistSync } from "../../os/disk/existence.ts";
-import { outcomeOf, recordedOutcome, type RecordedStatus } from "../../remote/core/job_state.ts";
+import { outcomeOf, recordedOutcome } from "../../remote/core/job_state.ts";
+import type { RecordedStatus } from "../../protocol/job/saved_progress.ts";
 import type { TrainingOutcome } from "../../protocol/job/training_outcome.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
-import { type JobRecord, JobRecords } from "../../remote/run/job_records.ts";
 import { trackingRecord } from "../../results/provenance.ts";
 import { ResultFolder, type SavedResults } from "../../results/result_folder.ts";
 import { placeOfResult, type ResultLayout } from "../../results/result_layout.ts";
-import { type JobStamps, replacedFileStamps } from "../../files/job_file_index.ts";
 import {
   acceptedOrigins,
   mergeRecords,
@@ -24,12 +21,13 @@ import {
 } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { TaskStore } from "../../keeper/task_store.ts";
-import { removeIfPresent } from "../../os/file_removal.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
+import type { JobRecords } from "../../results/job_records.ts";
+import type { RunOutline } from "../../results/record_summary.ts";
+import { downloadPlace, type RunNotes } from "../../results/task_notes.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import { ExportPlace } from "./export_place.ts";
-import { MovedFolders } from "./moved_folders.ts";
 import { VideoPlace } from "./video_place.ts";
 import {
   type LocalState,
@@ -37,6 +35,7 @@ import {
   type PredictionsOrigin,
   type TaskFiles,
 } from "./core/local_state.ts";
+import type { MovedFolders } from "./moved_folders.ts";
 
 /** The destination of a job's results. */
 export interface ResultTarget {
@@ -52,13 +51,13 @@ export interface ReadOptions {
   readonly keeper?: Pick<LocalKeeper, "scheduler" | "store"> | undefined;
 }
 
-/** A run record without the fields that only {@linkcode localState} may interpret. */
-export interface SavedRun extends Omit<JobRecord, "standing" | "home" | "fetched_to"> {
+/** A run's notes without the fields that only {@linkcode localState} may interpret. */
+export interface SavedRun extends Omit<RunNotes, "standing" | "home" | "fetched_to"> {
   /** How this run ended, if its last event has arrived. */
   readonly outcome: TrainingOutcome | undefined;
   /** Its last download. `isFetchedOnly` is set if that command did not show the run. */
   readonly saved:
-    | NonNullable<JobRecord["fetched_to"]> & NonNullable<JobRecord["home"]> & {
+    | NonNullable<RunNotes["fetched_to"]> & NonNullable<RunNotes["home"]> & {
       readonly isFetchedOnly: boolean;
     }
     | undefined;
@@ -71,7 +70,7 @@ export interface LocalTask extends LocalState {
   readonly run: SavedRun | undefined;
 }
 
-/** A task that has a run record. */
+/** A task of which a run was followed here. */
 export interface FollowedLocalTask extends LocalTask {
   readonly run: SavedRun;
 }
@@ -84,28 +83,23 @@ const NO_PLACE: Omit<TaskFiles, "task" | "record"> = {
 
 /** The tasks of one installation. */
 export class LocalTasks {
-  /** Tells which run records have changed. */
-  readonly recordStamps: () => JobStamps;
-  readonly #folder: string;
   readonly #records: JobRecords;
   readonly #journals: TaskStore;
   readonly #moves: MovedFolders;
   /** The store returns each line of a journal only once. */
   readonly #journaled = new Map<JobId, Task>();
 
-  constructor(folder: string) {
-    this.#folder = folder;
-    this.#records = new JobRecords(folder);
-    this.#moves = new MovedFolders(folder);
-    this.recordStamps = replacedFileStamps(folder, ".json");
+  constructor(records: JobRecords, moves: MovedFolders) {
+    this.#records = records;
+    this.#moves = moves;
     // The keeper that writes the journals reports damaged lines.
-    this.#journals = new TaskStore(folder, SILENT_LOG);
+    this.#journals = new TaskStore(records.folder, SILENT_LOG);
   }
 
   /**
    * Returns the task that `id` names, or whose run it names.
    *
-   * @throws {Error} If its run record is damaged, or its destination cannot be read.
+   * @throws {Error} If its job's record is damaged, or its destination cannot be read.
    */
   async read(id: JobId, { place, keeper }: ReadOptions = {}): Promise<LocalTask> {
     const taskId = jobOfRunId(id);
@@ -113,13 +107,14 @@ export class LocalTasks {
     const isVideo = place instanceof VideoPlace;
     const folders = task && place ? this.#foldersOf(task, place, keeper) : [];
     // A video that was downloaded by itself has a record, but is not at its place in the batch.
-    const record = isVideo ? undefined : await this.#records.find(taskId);
+    const { run, is_unassessed: isUnassessed = false } = this.#records.notesOn(taskId);
+    const record = isVideo ? undefined : run;
     const state = localState({
       task,
       record,
       isStaged: (await Promise.all(folders.map(isStaged))).includes(true),
       predictions: isVideo ? await originOf(place, taskId, task) : "unread",
-      isUnassessed: mayExistSync(this.#markerOf(taskId)),
+      isUnassessed,
     });
     return { ...state, id: taskId, task, run: record && await this.#relocated(savedRun(record)) };
   }
@@ -143,20 +138,30 @@ export class LocalTasks {
   }
 
   /**
-   * Returns the tasks that were followed here, newest first.
+   * Returns the wanted jobs' tasks that were followed here, newest first.
    *
-   * @param onUnreadable Called for each unreadable run record.
+   * @param onUnreadable Called for each unreadable record.
    */
-  async followed(
+  followed(
     onUnreadable: (reason: string) => void,
+    isWanted: (jobId: JobId) => boolean,
     keeper?: ReadOptions["keeper"],
-    isWanted?: (id: JobId) => boolean,
-  ): Promise<FollowedLocalTask[]> {
-    return (await this.#records.list(onUnreadable, isWanted)).map((record) => {
+  ): FollowedLocalTask[] {
+    const runs = this.#records.readAll(onUnreadable, isWanted).flatMap(([, { runs }]) => runs);
+    return runs.map((record) => {
       const id = jobOfRunId(record.job_id);
       const task = this.#taskOf(id, keeper);
       return { ...localState({ ...NO_PLACE, task, record }), id, task, run: savedRun(record) };
-    });
+    }).toArray().sort((one, other) => other.run.started_at_ms - one.run.started_at_ms);
+  }
+
+  /** Returns the runs whose outline matches, newest first. */
+  async runsWhere(
+    matches: (run: RunOutline) => boolean,
+    onUnreadable: (reason: string) => void,
+  ): Promise<SavedRun[]> {
+    return (await this.#records.runOutlines(onUnreadable)).filter(matches)
+      .flatMap(({ job_id }) => this.#records.notesOn(job_id).run ?? []).map(savedRun);
   }
 
   /**
@@ -201,26 +206,21 @@ export class LocalTasks {
   }
 
   /**
-   * Records an end that a worker has confirmed to `stop` or `cancel`. The run record may be all that
-   * this computer has of the task.
+   * Records an end that a worker has confirmed to `stop` or `cancel`. It matters for a task without a
+   * journal.
    *
    * @param runId The run that has ended, unless the whole task has.
    */
-  async recordEnd(id: JobId, standing: RecordedStatus, runId?: JobId): Promise<void> {
-    const record = await this.#records.find(id);
-    if (record === undefined || record.job_id !== (runId ?? record.job_id)) return;
-    this.#records.save({ ...record, standing });
+  recordEnd(id: JobId, standing: RecordedStatus, runId?: JobId): void {
+    const { run } = this.#records.notesOn(id);
+    if (run === undefined) return;
+    const progress = { job_id: runId ?? run.job_id, heard: run.heard, standing };
+    this.#records.add([{ id: jobOfRunId(id), progress }]);
   }
 
-  /** Records that a watch has yet to add a task to its quality table. */
-  markUnassessed(id: JobId): void {
-    const path = this.#markerOf(id);
-    Deno.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    Deno.writeTextFileSync(path, "");
-  }
-
-  markAssessed(id: JobId): Promise<void> {
-    return removeIfPresent(this.#markerOf(id));
+  /** Records whether a watch has yet to add tasks to its quality table. */
+  markUnassessed(ids: readonly JobId[], is_unassessed: boolean): void {
+    this.#records.add(ids.map((id) => ({ id, is_unassessed })));
   }
 
   /** Gives a run the folders that its results have now. */
@@ -271,15 +271,11 @@ export class LocalTasks {
     const runIds = new Set(runs.map((run) => store.runId(info.id, run)));
     return [...runIds].map((runId) => new ResultFolder(outputFolder, runId, layout));
   }
-
-  #markerOf(id: JobId): string {
-    return join(this.#folder, "unassessed", id);
-  }
 }
 
-function savedRun(record: JobRecord): SavedRun {
+function savedRun(record: RunNotes): SavedRun {
   const { standing: _standing, home, fetched_to, ...rest } = record;
-  const place = fetched_to ?? { folder: record.output_folder, layout: record.layout };
+  const place = downloadPlace(record);
   return {
     ...rest,
     outcome: recordedOutcome(record),

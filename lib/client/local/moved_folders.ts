@@ -19,8 +19,8 @@ import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { startFolder } from "../../os/start_folder.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
+import type { JobRecords } from "../../results/job_records.ts";
 import { sharedTail } from "../../sleap/runner/foreign_path.ts";
-import { SeenResults } from "./seen_results.ts";
 
 /** Higher: a computer that has seen many moves reads its jobs more slowly. */
 const MOVES_MAX = 64;
@@ -49,11 +49,11 @@ export interface ExpectedResult {
 
 export class MovedFolders {
   readonly #path: string;
-  readonly #seen: SeenResults;
+  readonly #records: JobRecords;
 
-  constructor(jobsFolder: string) {
-    this.#path = join(jobsFolder, CACHE_FOLDER, "moves.json");
-    this.#seen = new SeenResults(jobsFolder);
+  constructor(records: JobRecords) {
+    this.#path = join(records.folder, CACHE_FOLDER, "moves.json");
+    this.#records = records;
   }
 
   /** Returns a function that gives the relocation for a job of some date, if any known move applies. */
@@ -71,11 +71,10 @@ export class MovedFolders {
     const moves = this.#read().filter(isValid);
     const gone = [...Map.groupBy(results, ({ predictions }) => dirname(predictions))]
       .filter(([folder]) => !mayExistSync(folder));
-    const seen = gone.length > 0 ? this.#seen.read(job) : {};
     let probes = 0;
     for (const [folder, own] of gone) {
       for (const { task, predictions } of own) {
-        const sighted = seen[task]?.predictions;
+        const sighted = this.#records.notesOn(task).sighting?.predictions;
         const known = relocationOf(moves, submittedAtMs)?.(folder) ?? folder;
         // One move may explain several folders, but two jobs may also have used one folder in turn.
         const isExplained = mayExistSync(known) &&

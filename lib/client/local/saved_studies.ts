@@ -10,7 +10,7 @@ import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
-import { MovedFolders } from "./moved_folders.ts";
+import type { MovedFolders } from "./moved_folders.ts";
 
 const savedStudySchema = z.object({
   /** The job of the last command, which exists only if it had new videos. */
@@ -34,9 +34,9 @@ export class SavedStudies {
   readonly #folder: string;
   readonly #moves: MovedFolders;
 
-  constructor(folder: string) {
+  constructor(folder: string, moves: MovedFolders) {
     this.#folder = join(folder, "studies");
-    this.#moves = new MovedFolders(folder);
+    this.#moves = moves;
   }
 
   /** @throws {Error} If the disk fails. */

@@ -11,7 +11,6 @@ import { jointStamp } from "../../os/disk/file_stamp.ts";
 import { modelTypes } from "../../results/provenance.ts";
 import { isPublicFolder, namesIn, pathKind } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
-import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { decodeNames } from "../../text/name_encoding.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
 import { RUNNERS } from "../../sleap/runner/registry.ts";
@@ -141,7 +140,7 @@ export class LocalModels {
     return this.#store.submissionsWhere(({ isTraining }) => isTraining, this.#warn);
   }
 
-  /** A damaged run record must not hide the other models. */
+  /** A damaged record must not hide the other models. */
   async #progressOf(id: JobId): Promise<{ isHere: boolean; fault: string | undefined }> {
     const local = await this.#store.tasks.read(id).catch((error: unknown) =>
       this.#warn(errorMessage(error))
@@ -174,10 +173,8 @@ export class LocalModels {
   async #roots(project: string | undefined): Promise<Set<string>> {
     const projects = new Set(project === undefined ? [] : [project]);
     const roots = new Set<string>();
-    for (const { run } of await this.#store.tasks.followed(this.#warn)) {
-      const isTraining = kindTraits(run.request_facts?.options["kind"] ?? "train").trains;
-      if (run.saved === undefined || !isTraining) continue;
-      const { folder, layout } = run.saved;
+    const runs = await this.#store.tasks.runsWhere(({ isTraining }) => isTraining, this.#warn);
+    for (const { folder, layout } of runs.flatMap(({ saved }) => saved ?? [])) {
       if (layout === undefined && isWithin(project ?? folder, folder)) roots.add(folder);
       if (layout !== undefined && project === undefined) projects.add(folder);
     }

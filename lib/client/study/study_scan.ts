@@ -6,9 +6,9 @@ import { memoized } from "../../base/memoized.ts";
 import { present, type ReadResult } from "../../base/read_result.ts";
 import { decodeUserText } from "../../os/disk/text_encoding.ts";
 import { isWithin } from "../../os/platform/paths.ts";
-import { parentJobId } from "../../protocol/job/task.ts";
 import { FAILED_REASON } from "../../sleap/quality/video_quality.ts";
 import { isEvaluationFile, QUALITY_TABLE, TABLES_RECORD } from "../../sleap/runner/result_files.ts";
+import { sightingsIn } from "../local/seen_results.ts";
 import {
   CORRECTION_ENDING,
   correctionSchema,
@@ -240,11 +240,11 @@ function seenHere(
   { known }: StudyDisk,
   { home, results, copies }: Records,
 ): found.SeenCorrection[] {
-  const seenIn = memoized(known.seen.read.bind(known.seen));
+  const sightingOf = sightingsIn(known.records);
   const reviewed = new Set(copies.map(({ record }) => record.run ?? record.source));
   return results.flatMap(({ path, job, state }) => {
     const task = state === "current" ? taskOf(job) : undefined;
-    const { file, sha256 } = task && seenIn(parentJobId(task))[task]?.corrected || {};
+    const { file, sha256 } = task && sightingOf(task)?.corrected || {};
     const hasCopy = reviewed.has(job?.job_id ?? path) || reviewed.has(path);
     const applies = file !== undefined && (isWithin(home, file) || !hasCopy);
     return applies ? { superseded: path, file, sha256 } : [];

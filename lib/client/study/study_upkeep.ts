@@ -5,8 +5,9 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { badInput } from "../../base/usage_error.ts";
 import { replaceText } from "../../results/staging_file.ts";
+import type { Sighting } from "../../results/task_notes.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
-import type { Sighting } from "../local/seen_results.ts";
+import { saveSightings } from "../local/seen_results.ts";
 import { FOLDER_RECORD, isWorkPlace } from "./core/file_names.ts";
 import { taskOf } from "./core/job_record.ts";
 import type { RecordingState } from "./core/recording_state.ts";
@@ -40,7 +41,7 @@ export async function updateRecords(
     }).catch(failed);
   }
   await renewStudyColumns(recordings).catch(failed);
-  await known.seen.add(sightingsOf(recordings)).catch(failed);
+  await Promise.try(saveSightings, known.records, sightingsOf(recordings)).catch(failed);
   return failures.slice(0, 1)
     .map((error) => `Cannot record what has been proofread: ${errorMessage(error)}`);
 }

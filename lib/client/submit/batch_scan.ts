@@ -92,11 +92,14 @@ async function scanFiles(
 ): Promise<BatchVideo[]> {
   const { description, files, subfolders, context } = plan;
   const { room, signal } = options;
-  const runs = (await store.tasks.followed(context.tell)).map(({ run }) => run).toReversed();
-  const lastRuns = new Map(runs.map((run) => [run.output_folder, run]));
   const { isExportOnly } = plan.tracking;
   const stems = (isExportOnly ? exportStems : resultStems)(files, description.output, subfolders);
   const destinations = new Set(stems.map((stem) => dirname(stem)));
+  const runs = await store.tasks.runsWhere(
+    ({ output_folder }) => destinations.has(dirname(output_folder)),
+    context.tell,
+  );
+  const lastRuns = new Map(runs.toReversed().map((run) => [run.output_folder, run]));
   const submissions = await store.submissionsWhere(
     ({ folders }) => folders.some((folder) => destinations.has(folder)),
     context.tell,

@@ -13,7 +13,7 @@ import { VideoPlace } from "../local/video_place.ts";
 import { isJobOf, subscribedJobs } from "../tasks/job_listing.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import { findModel } from "../view/job_models.ts";
-import type { Submission } from "../view/submission_record.ts";
+import type { Submission } from "../../results/submission_record.ts";
 import type { TaskView } from "../view/task_view.ts";
 
 /** What to repeat, and where the results go. */

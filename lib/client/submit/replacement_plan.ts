@@ -11,7 +11,7 @@ import type { EarlierTracking } from "../follow/earlier_trackings.ts";
 import type { OutdatedPredictions } from "../local/earlier_predictions.ts";
 import { replacedFolderOf } from "../local/replaced_results.ts";
 import { modelName, type NamedTraining } from "../view/job_names.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 
 /** A video that is tracked again. */
 interface TrackedAgain {

@@ -14,7 +14,7 @@ import { requireEmpty } from "../../results/safe_move.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import { type EarlierTracking, findEarlierTrackings } from "../follow/earlier_trackings.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
-import type { Submission } from "../view/submission_record.ts";
+import type { Submission } from "../../results/submission_record.ts";
 import { lastSingleSubmission } from "./stopped_predictions.ts";
 
 const replacingSchema = z.object({ replace: z.literal(true) });

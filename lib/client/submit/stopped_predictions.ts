@@ -25,7 +25,7 @@ import { followJob } from "../follow/following.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
 import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { unfinished } from "../tasks/task_traits.ts";
-import type { Submission } from "../view/submission_record.ts";
+import type { Submission } from "../../results/submission_record.ts";
 
 /** The downloaded results of a stopped prediction. */
 interface StoppedResults {

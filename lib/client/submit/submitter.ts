@@ -43,7 +43,7 @@ import { awaitHandOver, awaitKeeper } from "../tasks/hand_over.ts";
 import { reportWithdrawals } from "../tasks/task_reports.ts";
 import { batchRole, saveStudy } from "../tasks/study_videos.ts";
 import { isProgress, type ObservedEvent } from "../view/job_event.ts";
-import type { SubmissionHeader, SubmittedTask } from "../view/submission_record.ts";
+import type { SubmissionHeader, SubmittedTask } from "../../results/submission_record.ts";
 import { signParts, splitJob } from "./job_splitting.ts";
 import { type PreparedPlan, requestOfInput } from "./prepared_plan.ts";
 import { replacementFields } from "./replacement_plan.ts";

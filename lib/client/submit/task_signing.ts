@@ -28,7 +28,7 @@ import type { Manifest } from "../../protocol/job/manifest.ts";
 import { RUNS_MAX, type TaskTerms } from "../../protocol/job/run.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { modelName } from "../view/job_names.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 
 /**
  * Maximum length of the provenance note. The order and its list of inputs must fit into one

@@ -7,6 +7,7 @@ import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
 import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
+import { saveSightings } from "../local/seen_results.ts";
 import { COMBINED_NAME } from "../study/core/file_names.ts";
 import { otherStudiesIn } from "../study/core/scan.ts";
 import type { DecidedStudy } from "../study/core/study.ts";
@@ -91,7 +92,7 @@ export class ExportPasses implements AsyncDisposable {
       throw badInput(unreadableText(faultOf(join(home, TABLES_RECORD), saved)));
     }
     // This lets the jobs follow a study that has moved, before they are read.
-    await store.predictions.seen.add(sightingsOf(found.recordings));
+    saveSightings(store.records, sightingsOf(found.recordings));
     const warn = (warning: string) => void this.warnings.add(warning);
     const submitted = await readSubmittedVideos(found, { store, disk, warn });
     const untracked = findUntrackedVideos(found, submitted);

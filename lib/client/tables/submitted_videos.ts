@@ -5,12 +5,13 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import type { LocalStore, SubmissionSummary } from "../local/local_store.ts";
+import type { SubmissionSummary } from "../../results/record_summary.ts";
+import type { LocalStore } from "../local/local_store.ts";
 import { taskOf } from "../study/core/job_record.ts";
 import { otherStudiesIn } from "../study/core/scan.ts";
 import type { DecidedStudy } from "../study/core/study.ts";
 import type { StudyDisk } from "../study/study_disk.ts";
-import type { Submission, SubmittedTask } from "../view/submission_record.ts";
+import type { Submission, SubmittedTask } from "../../results/submission_record.ts";
 import type { SubmittedVideo } from "./core/untracked_videos.ts";
 
 /** Returns the videos of the latest job first. */

@@ -5,7 +5,7 @@ import { exportStems, resultStems } from "../../planning/result_stems.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { submittedPlace } from "../local/export_place.ts";
 import type { VideoPlace } from "../local/video_place.ts";
-import type { Submission, SubmittedTask } from "../view/submission_record.ts";
+import type { Submission, SubmittedTask } from "../../results/submission_record.ts";
 
 /** One video of a batch. */
 export interface VideoEntry {

@@ -13,6 +13,7 @@ import { shownPass } from "../../protocol/member/pass.ts";
 import { bindingIn } from "../../protocol/name/identity.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import type { JobContext } from "../connection/job_context.ts";
+import { savedFlags } from "../local/saved_flags.ts";
 import { measuredIds, withFlags } from "../view/flagged_view.ts";
 import { type JobRow, settledRow, settledRowSchema } from "../view/job_row.ts";
 import { compareJobs } from "../view/job_view.ts";
@@ -71,7 +72,7 @@ export async function listJobRows(
     const isFinal = tasks.every((task) =>
       isClosedTask(task) && keeper.store.header(task.info.id)?.room_id === options.room.roomId
     );
-    const row = await flaggedRow(view, context);
+    const row = flaggedRow(view, context);
     if (row === undefined) continue;
     rows.set(id, row);
     const entry = isFinal ? row : { ...row, workers };
@@ -108,7 +109,7 @@ function jobStamps({ keeper, store, options }: JobContext): Map<JobId, string> {
   const reader = digest([SOFTWARE_VERSION, bindingIn(peerId), pass && shownPass(pass)]);
   const files = [
     ...jobFileStamps(join(options.jobsFolder, "tasks"), ".jsonl"),
-    ...store.fileStamps(),
+    ...store.records.stamps(),
   ];
   const stamps = new Map<JobId, string>();
   for (const [id, own] of Map.groupBy(files, ([id]) => parentJobId(id))) {
@@ -118,10 +119,10 @@ function jobStamps({ keeper, store, options }: JobContext): Map<JobId, string> {
   return stamps;
 }
 
-/** Returns `undefined` unless all the job's flags are saved. `complete` reports an unreadable file. */
-async function flaggedRow(view: JobView, { store }: JobContext): Promise<Entry | undefined> {
-  const flags = await store.flags.read(parentJobId(view.jobId)).catch(() => undefined);
-  const isComplete = flags !== undefined && measuredIds(view).every((id) => flags.has(id));
+/** Returns `undefined` unless all the job's flags are saved. */
+function flaggedRow(view: JobView, { store }: JobContext): Entry | undefined {
+  const flags = savedFlags(store.records, view.jobId);
+  const isComplete = measuredIds(view).every((id) => flags.has(id));
   return isComplete ? settledRow(withFlags(view, flags)) : undefined;
 }
 

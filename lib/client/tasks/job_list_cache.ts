@@ -17,8 +17,7 @@ import {
 } from "./job_listing.ts";
 
 /**
- * The view of a finished job depends on its tasks, its run records, its refused downloads,
- * the room's runs and the workers' presence.
+ * The view of a finished job depends on its tasks, its record, the room's runs and the workers' presence.
  * It stays the same object until one of those changes.
  */
 export class JobListCache implements Disposable {
@@ -28,7 +27,6 @@ export class JobListCache implements Disposable {
   readonly #finished = new Map<JobId, JobView>();
   readonly #changed = new Set<JobId>();
   #recordStamps: JobStamps = new Map();
-  #refusalStamps: JobStamps = new Map();
   #workers: string | undefined;
   #jobs: readonly JobView[] = [];
 
@@ -78,8 +76,7 @@ export class JobListCache implements Disposable {
   /** Returns whether anything has changed since the last call. */
   #dropChanged(): boolean {
     const { keeper, store } = this.#context;
-    this.#recordStamps = this.#noteChanges(this.#recordStamps, store.tasks.recordStamps());
-    this.#refusalStamps = this.#noteChanges(this.#refusalStamps, store.refusals.stamps());
+    this.#noteChanges(store.records.stamps());
     const active = activeJobIds(keeper);
     const workers = workersStamp(keeper);
     const hasChanged = workers !== this.#workers || this.#changed.size + active.size > 0;
@@ -92,12 +89,13 @@ export class JobListCache implements Disposable {
     return hasChanged;
   }
 
-  /** Marks the jobs whose files have changed, and returns `stamps`. */
-  #noteChanges(before: JobStamps, stamps: JobStamps): JobStamps {
+  /** Marks the jobs whose records have changed. */
+  #noteChanges(stamps: JobStamps): void {
+    const before = this.#recordStamps;
     for (const id of stamps === before ? [] : [...before.keys(), ...stamps.keys()]) {
       const stamp = stamps.get(id);
-      if (stamp === undefined || stamp !== before.get(id)) this.#changed.add(parentJobId(id));
+      if (stamp === undefined || stamp !== before.get(id)) this.#changed.add(id);
     }
-    return stamps;
+    this.#recordStamps = stamps;
   }
 }

@@ -12,6 +12,7 @@ import { decodeNames } from "../../text/name_encoding.ts";
 import { seatsOf } from "../../protocol/worker/pool.ts";
 import { followedRuns, isOldJob } from "../compat/old_jobs.ts";
 import type { JobContext } from "../connection/job_context.ts";
+import { refusalsIn } from "../local/refused_downloads.ts";
 import { activeRuns } from "../view/active_runs.ts";
 import type { JobRow } from "../view/job_row.ts";
 import { jobViews } from "../view/job_view.ts";
@@ -154,13 +155,14 @@ export async function subscribedJobs(
   unread = warnOfUnread(context),
 ): Promise<JobView[]> {
   const { keeper, store, options } = context;
-  const followed = await store.tasks.followed(unread, keeper, (id) => isWanted(parentJobId(id)));
+  const readable = new Map(store.records.readAll(unread, isWanted));
+  const refusals = new Map(readable.values().flatMap(refusalsIn));
+  const followed = store.tasks.followed(unread, (id) => readable.has(id), keeper);
   const partial = new Map(
     followed.flatMap(({ id, run: { heard, saved } }) =>
       saved && heard.done !== "whole" ? [[id, saved.files.map(({ path }) => path)]] : []
     ),
   );
-  const refusals = await store.refusals.read(unread, isWanted);
   const self = { client_id: keeper.session.peerId, pass: keeper.session.membership.pass };
   const tasks = keeper.jobIds.filter(isWanted).flatMap((id) => keeper.tasksOf(id))
     .filter((task) => !isOldJob(task))
@@ -169,7 +171,7 @@ export async function subscribedJobs(
     list: keeper.list,
     self,
     tasks,
-    submissions: await store.submissions(unread, isWanted),
+    submissions: await store.submissions(unread, (id) => readable.has(id)),
     // The record of a followed run does not say whose job it was.
     followed: options.listsAsMember ? [] : followedRuns(followed, options.room.roomId, keeper.list),
     runId: (id, run) => keeper.store.runId(id, run),

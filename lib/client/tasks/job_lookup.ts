@@ -34,15 +34,18 @@ export async function localJobs(
   unread: (reason: string) => void,
 ): Promise<NamedJob[]> {
   const jobs = new Map<JobId, NamedJob & { readonly atMs: number }>();
-  for (const [jobId, { runName, submittedAtMs: atMs }] of await store.summaries(unread)) {
-    jobs.set(jobId, { jobId, runName, isOurs: true, atMs, standing: "submitted" });
-  }
-  for (const local of await store.tasks.followed(unread)) {
-    const { id, run: { job_id, run_name, started_at_ms } } = local;
-    if (parentJobId(id) !== id) continue;
-    const standing = recordedStatus(local);
-    const atMs = jobs.get(id)?.atMs ?? started_at_ms;
-    jobs.set(id, { jobId: job_id, runName: run_name, isOurs: true, standing, atMs });
+  for (const [id, { submission, runs }] of await store.records.summaries(unread)) {
+    if (submission !== null) {
+      const { runName, submittedAtMs: atMs } = submission;
+      jobs.set(id, { jobId: id, runName, isOurs: true, atMs, standing: "submitted" });
+    }
+    const run = runs.find(({ job_id }) => jobOfRunId(job_id) === id);
+    if (run === undefined) continue;
+    // A downloaded success is final, which spares the journals of a long history.
+    const isFinal = run.isDownloaded && run.standing === "done";
+    const standing = isFinal ? run.standing : recordedStatus(await store.tasks.read(id));
+    const atMs = submission?.submittedAtMs ?? run.started_at_ms;
+    jobs.set(id, { jobId: run.job_id, runName: run.run_name, isOurs: true, standing, atMs });
   }
   return [...jobs.values()].toSorted((one, other) => other.atMs - one.atMs);
 }

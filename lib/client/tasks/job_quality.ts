@@ -2,7 +2,6 @@
 
 import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { memoized } from "../../base/memoized.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { taskState } from "../../keeper/core/task_record.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
@@ -28,7 +27,8 @@ import type { LocalStore } from "../local/local_store.ts";
 import type { TaskFlags } from "../local/saved_flags.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import { StudyState } from "../study/study_state.ts";
-import type { Submission } from "../view/submission_record.ts";
+import type { Submission } from "../../results/submission_record.ts";
+import { sightingsIn } from "../local/seen_results.ts";
 import { batchVideos, submittedVideos, type VideoEntry } from "./batch_videos.ts";
 import { findTasks } from "./job_tasks.ts";
 import { isBatch } from "./task_traits.ts";
@@ -83,13 +83,13 @@ export class JobQuality {
   async rows(options: QualityOptions): Promise<VideoQuality[]> {
     const { rows, exportPlaces } = await this.#assess(options, "study");
     await using study = new StudyState(this.#store.predictions, { exportPlaces });
-    const seenIn = memoized((job: JobId) => this.#store.predictions.seen.read(job));
+    const sightingOf = sightingsIn(this.#store.records);
     // The folder of a corrected video may have been moved to an unknown place.
     return (await study.addTo(rows)).map((row) => {
       const task = row.predictions === undefined
         ? jobIdSchema.safeParse(row.taskId).data
         : undefined;
-      const file = task && seenIn(parentJobId(task))[task]?.corrected?.file;
+      const file = task && sightingOf(task)?.corrected?.file;
       if (file === undefined) return row;
       return {
         ...row,

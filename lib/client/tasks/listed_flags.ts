@@ -7,11 +7,13 @@ import { systemClock } from "../../os/clock.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
-import type { TaskFlags } from "../local/saved_flags.ts";
+import { savedFlags, saveFlags, type TaskFlags } from "../local/saved_flags.ts";
 import { measuredIds, withFlags } from "../view/flagged_view.ts";
 import { isActive, type JobView } from "../view/task_view.ts";
 import { subscribeToJobs } from "./job_tasks.ts";
 
+/** The stamp of a job without a record. */
+const NO_RECORD = "";
 /** How long a list waits for flags that it has not seen before. Lower: a first list lacks more. */
 const WAIT_MS = 3 * SECOND_MS;
 /** Higher: a list is slower to show a new flag; lower: a long batch is read again and again. */
@@ -66,8 +68,9 @@ export class ListedFlags {
   }
 
   async #withSaved(jobs: readonly JobView[]): Promise<FlaggedJob[]> {
-    const { flags: store } = this.#room.store;
-    const stampOf = store.stamper();
+    const { records } = this.#room.store;
+    const stamps = records.stamps();
+    const stampOf = (id: JobId) => stamps.has(id) ? stamps.get(id) : NO_RECORD;
     const saved = new Map<JobId, TaskFlags>();
     const all: FlaggedJob[] = [];
     for (const job of jobs) {
@@ -76,7 +79,7 @@ export class ListedFlags {
         const id = parentJobId(job.jobId);
         const measured = measuredIds(job);
         if (measured.length > 0 && !saved.has(id)) {
-          await this.#logFailure(id, async () => saved.set(id, await store.read(id)));
+          await this.#logFailure(id, () => saved.set(id, savedFlags(records, id)));
         }
         const flags = saved.get(id);
         const lacksFlags = !isActive(job) && measured.some((task) => !flags?.has(task));
@@ -120,11 +123,11 @@ export class ListedFlags {
       await subscribeToJobs([id], context);
       return context;
     });
-    await store.flags.add(id, await quality.taskFlags({ signal }));
+    saveFlags(store.records, await quality.taskFlags({ signal }));
   }
 
   /** A list is still useful without the flags of one job. */
-  async #logFailure(id: JobId, work: () => Promise<unknown>): Promise<void> {
+  async #logFailure(id: JobId, work: () => unknown): Promise<void> {
     const { log, signal } = this.#room.options;
     try {
       await work();

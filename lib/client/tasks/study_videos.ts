@@ -18,7 +18,7 @@ import { ExportPlace } from "../local/export_place.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import type { SavedStudy } from "../local/saved_studies.ts";
 import { VideoPlace } from "../local/video_place.ts";
-import type { Submission, SubmittedTask } from "../view/submission_record.ts";
+import type { Submission, SubmittedTask } from "../../results/submission_record.ts";
 
 /** One video of a study. */
 export interface StudyVideo {

@@ -6,7 +6,7 @@ import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { RoomOptions } from "../connection/job_context.ts";
 import { LocalStore } from "../local/local_store.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 import type { RecordsPlace } from "./video_history.ts";
 
 type Records = RecordsPlace & Pick<RoomOptions, "log">;

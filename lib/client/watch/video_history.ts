@@ -20,7 +20,7 @@ import type { RoomOptions } from "../connection/job_context.ts";
 import { LocalStore } from "../local/local_store.ts";
 import type { LocalTasks } from "../local/local_tasks.ts";
 import { VideoPlace } from "../local/video_place.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 import {
   type NamedRecording,
   type Recording,

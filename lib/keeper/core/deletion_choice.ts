@@ -22,7 +22,7 @@ export interface TaskFile {
   readonly path: string;
   readonly sinceMs: number;
   /** A `copy` is the folder with a task's inputs and checkpoints. */
-  readonly type: "journal" | "copy" | "other";
+  readonly type: "journal" | "copy" | "record" | "other";
 }
 
 /** The task records of one folder. */
@@ -47,14 +47,13 @@ export interface WorkerListing {
 export interface LaptopListing {
   /** Journals, copies and the other files that expire together with their job. */
   readonly taskFiles: readonly TaskFile[];
-  /** Those of {@linkcode idleRunRecords} that could be read, dated by their run's start. */
-  readonly runRecords: readonly ListedRunRecord[];
+  readonly history: readonly HistoryRecord[];
   /** Files that belong to no job, and expire by their own age. */
   readonly caches: readonly TaskFile[];
 }
 
-/** A laptop's record of a run that it has followed. */
-export interface ListedRunRecord extends TaskFile {
+/** A laptop's record that has only runs, dated by the last one's start. Only their number is limited. */
+export interface HistoryRecord extends TaskFile {
   readonly isUnfetched: boolean;
   readonly hasFailed: boolean;
 }
@@ -76,7 +75,7 @@ export function dueOnWorker(
 
 /** Returns the paths to delete on a laptop. */
 export function dueOnLaptop(
-  { taskFiles, runRecords, caches }: LaptopListing,
+  { taskFiles, history, caches }: LaptopListing,
   index: TaskIndex,
   nowMs: number,
 ): Map<string, DeletionCause> {
@@ -90,25 +89,9 @@ export function dueOnLaptop(
     return (index.jobs.get(jobId)?.every(isOver) ?? !hasJournal) ? files : [];
   });
   // A run that may have succeeded stays until it is fetched.
-  const history = runRecords.filter((run) => !run.isUnfetched || (run.hasFailed && isOld(run)))
+  const closed = history.filter((run) => !run.isUnfetched || (run.hasFailed && isOld(run)))
     .map((run) => ({ ...run, retention: "history" } as const));
-  return causes([...ofOldJobs, ...caches.filter(isOld)], surplusOf(history));
-}
-
-/**
- * Returns the run records that no job is using: their task cannot be restarted, and their job has not
- * changed for a day. A running batch may have more records than the limit, and needs them all.
- */
-export function idleRunRecords(
-  records: readonly TaskFile[],
-  taskFiles: readonly TaskFile[],
-  nowMs: number,
-): TaskFile[] {
-  const isRecent = ({ sinceMs }: TaskFile) =>
-    nowMs <= expiryMs({ retention: "temporary", sinceMs });
-  const activeJobs = new Set(taskFiles.filter(isRecent).map(jobOfFile));
-  const restartable = new Set(taskFiles.filter(({ type }) => type === "copy").map(({ id }) => id));
-  return records.filter(({ id }) => id && !restartable.has(id) && !activeJobs.has(parentJobId(id)));
+  return causes([...ofOldJobs, ...caches.filter(isOld)], surplusOf(closed));
 }
 
 /** Returns whether a laptop's file is old enough to be removed once its job is over. */

@@ -7,6 +7,7 @@ import type { MissingFile } from "../../protocol/job/mount.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
+import { JobRecords } from "../../results/job_records.ts";
 import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import { askEligibility, type EligibilityAnswer, lastingRefusal } from "./eligibility_check.ts";
 import type { SubmissionEvent } from "./event.ts";
@@ -82,7 +83,11 @@ export async function dryRun(
     if (lastingRefusal(answer) !== undefined) refusing.add(worker);
     answers.push(answerOf(worker, answer));
   }
-  const previousWorker = await previousWorkerOf(request, options);
+  const previousWorker = await previousWorkerOf(
+    request,
+    new JobRecords(options.jobsFolder),
+    options,
+  );
   const willing = new Set(
     answers.flatMap(({ worker, refusal }) => refusal === undefined ? [worker] : []),
   );

@@ -11,17 +11,18 @@ import { mayBeRevision } from "../../files/core/revision.ts";
 import { listChunks } from "../../files/transfer/chunk_list.ts";
 import type { ChunkSource } from "../../files/transfer/chunk_reuse.ts";
 import { readIfPresent } from "../../os/file_bytes.ts";
-import { downloadPlace, type JobRecord, type JobRecords } from "./job_records.ts";
+import type { JobRecords } from "../../results/job_records.ts";
+import { downloadPlace, type RunNotes } from "../../results/task_notes.ts";
 import { arrangeResults } from "../../results/result_layout.ts";
 
 /** Earlier results as a source of chunks. They may have been edited or removed since: every block is checked. */
 export class EarlierResults implements ChunkSource {
   readonly #records: JobRecords;
-  readonly #job: JobRecord | undefined;
+  readonly #job: RunNotes | undefined;
   readonly #paths = new Map<Sha256, string>();
 
   /** @param job The job being downloaded. Without its record, there are no earlier results. */
-  constructor(records: JobRecords, job: JobRecord | undefined) {
+  constructor(records: JobRecords, job: RunNotes | undefined) {
     this.#records = records;
     this.#job = job;
   }
@@ -30,9 +31,10 @@ export class EarlierResults implements ChunkSource {
     const job = this.#job;
     if (job?.package === undefined) return false;
     // A record that cannot be read only costs bytes here; `jobs` reports it.
-    const earlier = (await this.#records.list(() => {})).find((other) =>
-      other.room_id === job.room_id && other.package === job.package && other.home !== undefined
+    const last = (await this.#records.runOutlines(() => {})).find((other) =>
+      other.room_id === job.room_id && other.package === job.package && other.isDownloaded
     );
+    const earlier = last && this.#records.notesOn(last.job_id).run;
     if (earlier?.home === undefined) return false;
     const { folder, layout = [] } = downloadPlace(earlier);
     for (

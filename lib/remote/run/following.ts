@@ -12,7 +12,8 @@ import { removeCompleted } from "../../results/completed_results.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { downloadedResults, driveJob, type DrivenJob } from "./job_driver.ts";
-import type { JobRecord, JobRecords } from "./job_records.ts";
+import type { JobRecords } from "../../results/job_records.ts";
+import type { RunNotes } from "../../results/task_notes.ts";
 import { saveProvenance } from "../../results/provenance.ts";
 import { RecordWriter } from "./record_writer.ts";
 import { type RunRefusal, runRefusalBy } from "./run_refusal.ts";
@@ -20,14 +21,14 @@ import type { SavedResults } from "../../results/result_folder.ts";
 
 /** A successful run and its saved results. */
 export interface FinishedRun extends SavedResults, RunSummary {
-  readonly jobId: JobRecord["job_id"];
+  readonly jobId: RunNotes["job_id"];
   readonly worker: PeerId;
 }
 
 /** A job that is to be followed to its end. */
 export interface FollowedJob extends DrivenJob {
   /** The initial record, saved once the worker has started the job. */
-  readonly record: JobRecord;
+  readonly record: RunNotes;
   /** Absent if no record is to be kept. */
   readonly records: JobRecords | undefined;
   readonly log: Log;

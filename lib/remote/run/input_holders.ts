@@ -13,7 +13,7 @@ import {
   type EligibilityAnswer,
   type EligibilityOptions,
 } from "./eligibility_check.ts";
-import { JobRecords } from "./job_records.ts";
+import type { JobRecords } from "../../results/job_records.ts";
 import { type JobRequest, packagePlace } from "./job_request.ts";
 
 /**
@@ -89,15 +89,10 @@ export function byCachedBytes(
 /** Returns the worker to which this computer last sent a version of the package, if recorded. */
 export async function previousWorkerOf(
   request: Omit<JobRequest, "worker">,
-  { jobsFolder, room: { roomId }, log }: {
-    readonly jobsFolder: string;
-    readonly room: Pick<RoomAccess, "roomId">;
-    readonly log: Log;
-  },
+  records: JobRecords,
+  { room: { roomId }, log }: { readonly room: Pick<RoomAccess, "roomId">; readonly log: Log },
 ): Promise<PeerId | undefined> {
-  const unread = (reason: string) => log.write("info", `Cannot read a job record: ${reason}`);
-  return await new JobRecords(jobsFolder).lastWorkerFor(
-    { roomId, place: packagePlace(request) },
-    unread,
-  );
+  const runs = await records.runOutlines((reason) => log.write("info", reason));
+  const place = packagePlace(request);
+  return runs.find((run) => run.room_id === roomId && run.package === place)?.worker;
 }

@@ -1,24 +1,28 @@
-/** Saves a job's record as its events arrive, at a limited rate. */
+/** Saves the notes on a run as its events arrive, at a limited rate. */
 
 import { errorMessage } from "../../base/error_message.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { JobState } from "../core/job_state.ts";
-import type { JobRecord, JobRecords } from "./job_records.ts";
+import type { JobRecords } from "../../results/job_records.ts";
+import type { RunNotes } from "../../results/task_notes.ts";
 import { workerInfoOf } from "../../results/provenance.ts";
 
-/** Minimum interval between writes. Higher: more events are repeated after a crash. */
-const WRITE_EVERY_MS = SECOND_MS;
+/** Intervals between writes. Higher: more events are repeated after a crash; lower: a longer record. */
+const EPOCH_WRITE_MS = SECOND_MS;
+const OUTPUT_WRITE_MS = 30 * SECOND_MS;
 
 /** Writes the record of one job. A failed write is logged once, and the next one is still tried. */
 export class RecordWriter {
   readonly #records: JobRecords | undefined;
   readonly #state: JobState;
   readonly #log: Log;
-  #record: JobRecord;
+  #record: RunNotes;
+  #written: { readonly record: RunNotes; readonly epochs: number } | undefined;
   #writtenAt: Instant = FAR_PAST;
   #hasWarned = false;
 
@@ -26,7 +30,7 @@ export class RecordWriter {
   constructor(
     records: JobRecords | undefined,
     state: JobState,
-    options: { readonly record: JobRecord; readonly log: Log },
+    options: { readonly record: RunNotes; readonly log: Log },
   ) {
     this.#records = records;
     this.#state = state;
@@ -34,7 +38,7 @@ export class RecordWriter {
     this.#log = options.log;
   }
 
-  get record(): JobRecord {
+  get record(): RunNotes {
     return this.#record;
   }
 
@@ -51,7 +55,9 @@ export class RecordWriter {
   /** Saves the progress after an event, unless a write was too recent. */
   onEvent(now: Instant): void {
     // The first event is saved at once, so that later commands can find the job.
-    if (this.#hasNoEvents || msBetween(this.#writtenAt, now) < WRITE_EVERY_MS) return;
+    const isSameEpoch = this.#written?.epochs === this.#state.heard.epochs;
+    const intervalMs = isSameEpoch ? OUTPUT_WRITE_MS : EPOCH_WRITE_MS;
+    if (this.#hasNoEvents || msBetween(this.#writtenAt, now) < intervalMs) return;
     this.#writtenAt = now;
     this.#write();
   }
@@ -76,7 +82,11 @@ export class RecordWriter {
     const { heard, standing } = this.#state;
     if (this.#hasNoEvents) return;
     try {
-      this.#records?.save({ ...this.#record, heard, standing });
+      const record = this.#record;
+      const progress = { job_id: record.job_id, heard, standing };
+      if (this.#written?.record !== record) this.#records?.saveRun({ ...record, ...progress });
+      else this.#records?.add([{ id: jobOfRunId(record.job_id), progress }]);
+      this.#written = { record, epochs: heard.epochs };
     } catch (error) {
       if (this.#hasWarned) return;
       this.#hasWarned = true;

@@ -31,7 +31,10 @@ export function writePastJobs(
 ): void {
   const linesIn = (folder: string) =>
     Deno.readTextFileSync(join(real.jobsFolder, folder, `${real.jobId}.jsonl`)).split(/(?<=\n)/);
-  const [header = "", entry = ""] = linesIn("submitted");
+  const record = linesIn("records");
+  const header = record.find((line) => line.includes('"header":')) ?? "";
+  const entry = record.find((line) => line.includes('"entry":')) ?? "";
+  const flags = `${JSON.stringify({ id: `${real.jobId}t1`, flags: [] })}\n`;
   const journal = linesIn("tasks").filter((line) => line.includes(`"${real.jobId}t1"`)).join("")
     .replace(/(?<="count":)\d+/, String(videos));
   const numbers = Array.from({ length: videos }, (_, at) => at + 1);
@@ -40,10 +43,9 @@ export function writePastJobs(
     const perVideo = (text: string) =>
       numbers.map((video) => renamed(text, real, job, video)).join("");
     const files = {
-      [`submitted/${id}.jsonl`]: renamed(header, real, job, 1) + perVideo(entry),
+      [`records/${id}.jsonl`]: renamed(header, real, job, 1) + perVideo(entry + flags),
       [`tasks/${id}.jsonl`]: perVideo(journal),
       [`tasks/${id}.lock`]: "",
-      [`flags/${id}.json`]: JSON.stringify(numbers.map((video) => [`${id}t${video}`, []])),
     };
     for (const [path, text] of Object.entries(files)) {
       Deno.writeTextFileSync(join(jobsFolder, path), text);

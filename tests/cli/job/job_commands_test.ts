@@ -10,7 +10,7 @@ import { Detachment } from "../../../lib/cli/job/detachment.ts";
 import { jobReport } from "../../../lib/cli/view/job_report.ts";
 import { jobLines } from "../../../lib/cli/view/job_table.ts";
 import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
-import { JobRecords } from "../../../lib/remote/run/job_records.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { shownPath } from "../../../lib/os/shown_path.ts";
 import { widthOf } from "../../../lib/text/terminal_text.ts";
@@ -79,8 +79,7 @@ Deno.test("follow and results: intact downloaded results are reported without a 
     await Deno.mkdir(results);
     await Deno.writeTextFile(join(results, "best.ckpt"), "weights");
     const files = [{ path: "best.ckpt", ...await digestFile(join(results, "best.ckpt")) }];
-    new JobRecords(join(home, "jobs")).save({
-      version: 1,
+    new JobRecords(join(home, "jobs")).saveRun({
       job_id: JOB,
       room_id: roomOf("room12345"),
       worker: WORKER,

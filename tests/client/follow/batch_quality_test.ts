@@ -12,6 +12,7 @@ import {
 import { reportBatch } from "../../../lib/client/follow/batch_report.ts";
 import { saveDownloadedFlags } from "../../../lib/client/follow/downloaded_flags.ts";
 import { LocalStore } from "../../../lib/client/local/local_store.ts";
+import { savedFlags } from "../../../lib/client/local/saved_flags.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { withoutStudyColumns } from "../../../lib/client/study/study_columns.ts";
 import { StudyState } from "../../../lib/client/study/study_state.ts";
@@ -209,7 +210,7 @@ Deno.test("a resumed batch examines each record once, and saves flags under the 
       store,
       log,
     );
-    deepEqual([...await store.flags.read(earlier)], [[`${earlier}t7`, ["blank"]]]);
+    deepEqual([...savedFlags(store.records, earlier)], [[`${earlier}t7`, ["blank"]]]);
     equal(examined.filter((path) => path === recordPath).length, 1);
   }));
 

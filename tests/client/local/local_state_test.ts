@@ -1,8 +1,8 @@
-/** Tests how a laptop ranks its files about a task when they disagree. */
+/** Tests what a laptop's files say about a task, which is the journal's state if there is a journal. */
 
 import assert from "node:assert/strict";
 import { localState, type TaskFiles } from "../../../lib/client/local/core/local_state.ts";
-import type { RecordedStatus } from "../../../lib/remote/core/job_state.ts";
+import type { RecordedStatus } from "../../../lib/protocol/job/saved_progress.ts";
 import { INFO, run, task } from "../../keeper/core/tasks.ts";
 
 const NOTHING: TaskFiles = {
@@ -37,7 +37,11 @@ const CASES: [name: string, files: Partial<TaskFiles>, expected: string][] = [
     { task: task({ ...RUNNING.record, request: "cancel" }), record: seen("running") },
     "cancelled none",
   ],
-  ["an end that the journal lacks", { task: RUNNING, record: seen("failed") }, "failed none"],
+  [
+    "a run's end that the journal lacks",
+    { task: RUNNING, record: seen("failed") },
+    "running none owed",
+  ],
   ["a lost run that is repeated", { task: RUNNING, record: seen("lost") }, "running none owed"],
   ["the files of a replaced run", { task: REPEATED, record: saved("lost") }, "succeeded due owed"],
   [

@@ -2,10 +2,10 @@
 
 import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
-import { LocalTasks } from "../../../lib/client/local/local_tasks.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { instant } from "../../../lib/base/time.ts";
+import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
 import { ResultFolder } from "../../../lib/results/result_folder.ts";
 import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
@@ -65,7 +65,7 @@ for (const { name, isFetched = true, hasProvenance = true, isLocked, expected } 
       if (hasProvenance) {
         await Deno.writeTextFile(provenancePathOf(place.predictions), JSON.stringify(PROVENANCE));
       }
-      const local = await new LocalTasks(jobs)
+      const local = await new LocalStore(jobs).tasks
         .readAfterCleanup(INFO.id, { place, keeper }, SILENT_LOG);
       const hidden = [...Deno.readDirSync(folder)].filter((entry) => entry.name.startsWith("."));
       deepEqual([local.download, hidden.length], expected);

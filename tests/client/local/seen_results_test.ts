@@ -1,16 +1,20 @@
 /** Tests the memory of where a job's results were seen. */
 
 import { deepEqual } from "node:assert/strict";
-import { SeenResults } from "../../../lib/client/local/seen_results.ts";
+import { saveSightings, sightingsIn } from "../../../lib/client/local/seen_results.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import { withFolder } from "../../support/condition.ts";
 
-Deno.test("twenty overlapping calls for the tasks of one job all count", () =>
-  withFolder(async (folder) => {
+Deno.test("two commands add to one job's sightings, and a new download keeps the corrections", () =>
+  withFolder((folder) => {
     const job = jobIdSchema.parse("job-abcdefghijkl");
-    const tasks = Array.from({ length: 20 }, (_, at) => taskIdIn(job, at + 1));
-    const seen = new SeenResults(folder);
-    await Promise.all(tasks.map((task) => seen.add(new Map([[task, { predictions: task }]]))));
-    deepEqual(Object.keys(seen.read(job)), tasks);
+    const [first, second] = [taskIdIn(job, 1), taskIdIn(job, 2)];
+    const [one, other] = [new JobRecords(folder), new JobRecords(folder)];
+    const corrected = { predictions: "/a.slp", corrected: { file: "/fixed.slp" } };
+    saveSightings(one, new Map([[first, corrected]]));
+    saveSightings(other, new Map([[second, { predictions: "/b.slp" }]]));
+    saveSightings(other, new Map([[first, { predictions: "/again/a.slp" }]]));
+    deepEqual([first, second].map(sightingsIn(one)), [corrected, { predictions: "/b.slp" }]);
   }));

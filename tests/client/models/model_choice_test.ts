@@ -20,8 +20,8 @@ import type { NoteKind } from "../../../lib/base/note.ts";
 import { modelTableLines } from "../../../lib/cli/view/model_table.ts";
 import { NO_PROGRESS } from "../../../lib/remote/core/job_state.ts";
 import type { TrainingOutcome } from "../../../lib/protocol/job/training_outcome.ts";
-import type { JobRecord } from "../../../lib/remote/run/job_records.ts";
-import { JobRecords } from "../../../lib/remote/run/job_records.ts";
+import type { RunNotes } from "../../../lib/results/task_notes.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import {
   readModelProvenance,
   type RequestInfo,
@@ -131,8 +131,8 @@ class Project {
   }
 
   /** Records that a task has ended, and that its files are downloaded. */
-  finish(id: string, standing: JobRecord["standing"]): void {
-    new JobRecords(join(this.folder, ".jobs")).save({
+  finish(id: string, standing: RunNotes["standing"]): void {
+    new JobRecords(join(this.folder, ".jobs")).saveRun({
       job_id: jobIdSchema.parse(id),
       room_id: ROOM,
       worker: WORKER,
@@ -143,7 +143,6 @@ class Project {
       standing,
       heard: NO_PROGRESS,
       home: { files: [] },
-      version: 1,
     });
   }
 

@@ -5,7 +5,7 @@ import { renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { JobId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { JobRecords } from "../../../lib/remote/run/job_records.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
 import { newJobId } from "../../../lib/os/random_ids.ts";
@@ -193,8 +193,7 @@ test("a moved study of single jobs still misses the unfinished one", async (scen
     videoPath: at("study/day2/b.mp4"),
     taskId,
   });
-  new JobRecords(at("home")).save({
-    version: 1,
+  new JobRecords(at("home")).saveRun({
     job_id: taskId,
     room_id: ROOM,
     worker: run(1).worker,

@@ -3,11 +3,11 @@
 import { deepEqual, equal, notEqual } from "node:assert/strict";
 import { join } from "node:path";
 import type { JobContext } from "../../../lib/client/connection/job_context.ts";
-import { LocalTasks } from "../../../lib/client/local/local_tasks.ts";
+import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { lastDownload } from "../../../lib/client/tasks/last_download.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { jobIdSchema, peerIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
-import { JobRecords } from "../../../lib/remote/run/job_records.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import { ResultFolder } from "../../../lib/results/result_folder.ts";
 import { withFolder } from "../../support/condition.ts";
 
@@ -22,8 +22,7 @@ Deno.test("the key of a download changes when its files become available", () =>
     const files = [{ path: "best.ckpt", ...await digestFile(join(results, "best.ckpt")) }];
     const { stagingFolder } = new ResultFolder(results, JOB);
     await Deno.mkdir(stagingFolder);
-    new JobRecords(jobs).save({
-      version: 1,
+    new JobRecords(jobs).saveRun({
       job_id: JOB,
       room_id: roomIdSchema.parse("room12345"),
       worker: peerIdSchema.parse("gpu-a-aaaaaaaaaaaaaaaaaaaa"),
@@ -34,7 +33,7 @@ Deno.test("the key of a download changes when its files become available", () =>
       heard: { sequence: 9, epochs: 2, first_loss: 0.5, last_loss: 0.25, done: "whole" },
       home: { files },
     });
-    const context = { store: { tasks: new LocalTasks(jobs) } } as JobContext;
+    const context = { store: new LocalStore(jobs) } as JobContext;
 
     const staged = await lastDownload(JOB, context);
     equal(await staged?.files(), undefined);

@@ -16,10 +16,12 @@ import type { JobView } from "../../../lib/client/view/task_view.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import { jobJson, jobLines } from "../../../lib/cli/view/job_table.ts";
+import { saveFlags } from "../../../lib/client/local/saved_flags.ts";
 import { pruneClientFolder } from "../../../lib/keeper/retention_pass.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { attachOptionsOf } from "../../remote/run/job_lab.ts";
 import { SCRIPTED } from "../../remote/run/submission_scene.ts";
@@ -51,7 +53,7 @@ async function historyIn(folder: string, signaling: SignalingLab) {
   await using first = new RoomConnection(options);
   const owner = { client_id: (await first.open()).keeper.session.peerId };
   const startMs = Date.now() - DAY_MS;
-  const write = async (number: number, record: Partial<TaskRecord>) => {
+  const write = (number: number, record: Partial<TaskRecord>) => {
     const job_id = idOf(number);
     const store = new LocalStore(jobsFolder);
     const id = taskIdIn(job_id, 1);
@@ -69,10 +71,10 @@ async function historyIn(folder: string, signaling: SignalingLab) {
     journal.describe({ info: saved.info, room_id, run_suffixes: "" });
     journal.save(saved);
     journal.flush();
-    await store.flags.add(job_id, new Map([[id, []]]));
+    saveFlags(store.records, new Map([[id, []]]));
   };
   for (let number = 1; number <= 30; number++) {
-    await write(number, number === 1 ? { request: "cancel" } : FETCHED);
+    write(number, number === 1 ? { request: "cancel" } : FETCHED);
   }
   const list = async (query: JobQuery) => {
     await using room = new RoomConnection(options);
@@ -96,7 +98,7 @@ function test(
 
 test("a short list equals a part of the whole one, and reads only its jobs", async (history) => {
   const { list, write, startMs, jobsFolder } = history;
-  await write(0, {});
+  write(0, {});
   const all = await list({});
   equal(all.length, 31);
   const queries: JobQuery[] = [
@@ -110,7 +112,7 @@ test("a short list equals a part of the whole one, and reads only its jobs", asy
   for (const query of queries) deepEqual(await list(query), filterJobs(all, query));
   deepEqual(await jobsRead(() => list({ limit: 2 })), [0, 29, 30]);
   // A late report reopens the cancelled job.
-  await write(1, { runs: [run(1, "succeeded")] });
+  write(1, { runs: [run(1, "succeeded")] });
   deepEqual((await list({ ownFinishedMin: 1 })).map(({ jobId }) => jobId), [0, 30, 1].map(idOf));
   await Deno.writeTextFile(join(jobsFolder, "cache/settled.all.jsonl"), '[1]\n["job-');
   deepEqual(await list({ limit: 3 }), all.slice(0, 3));
@@ -131,14 +133,14 @@ test("the whole table reads only the jobs that are open or have changed", async 
       deepEqual(shown(rows), expected);
     });
   };
-  await write(0, {});
-  await write(31, { runs: [run(1, "failed")] });
+  write(0, {});
+  write(31, { runs: [run(1, "failed")] });
   equal((await readBy({ name: "run3" })).length, 32);
   deepEqual(await readBy(), [0]);
-  await write(1, FETCHED);
-  await new LocalStore(jobsFolder).flags.add(idOf(7), new Map([[taskIdIn(idOf(7), 1), ["blank"]]]));
+  write(1, FETCHED);
+  saveFlags(new JobRecords(jobsFolder), new Map([[taskIdIn(idOf(7), 1), ["blank"]]]));
   await Deno.remove(join(jobsFolder, `tasks/${idOf(9)}.jsonl`));
-  await Deno.remove(join(jobsFolder, `submitted/${idOf(9)}.jsonl`));
+  await Deno.remove(join(jobsFolder, `records/${idOf(9)}.jsonl`));
   deepEqual(await readBy(), [0, 1, 7]);
   deepEqual(await readBy({ states: ["succeeded"] }), [0]);
 });
@@ -150,8 +152,8 @@ test("looking up a name or a model reads each submission once", async ({ jobsFol
     await jobsRead(() => new LocalModels(new LocalStore(jobsFolder), fail).trainings(undefined)),
     [],
   );
-  await write(31, {});
-  await Deno.remove(join(jobsFolder, `submitted/${idOf(30)}.jsonl`));
+  write(31, {});
+  await Deno.remove(join(jobsFolder, `records/${idOf(30)}.jsonl`));
   deepEqual(await jobsRead(names), [31]);
   deepEqual((await names()).slice(0, 2).map(({ runName }) => runName), ["run31", "run29"]);
 });
@@ -167,12 +169,9 @@ test("an idle watch reads nothing, and shows later changes", async (history) => 
   const before = await list();
   deepEqual(await jobsRead(list), []);
   await context.keeper.next(options.signal);
-  await new LocalStore(jobsFolder).flags.add(
-    idOf(30),
-    new Map([[taskIdIn(idOf(30), 1), ["blank"]]]),
-  );
+  saveFlags(new JobRecords(jobsFolder), new Map([[taskIdIn(idOf(30), 1), ["blank"]]]));
   deepEqual((await list())[0]?.flags, ["blank"]);
-  await write(1, FETCHED);
+  write(1, FETCHED);
   const signal = AbortSignal.timeout(HANG_MS);
   while ((await list()).at(-1)?.state !== "succeeded") await context.keeper.next(signal);
   equal((await list())[1], before[1]);
@@ -190,7 +189,7 @@ test("a large folder is pruned once a day, from the journals that may be due", a
     Deno.writeTextFileSync(join(jobsFolder, `tasks/${idOf(number)}.lock`), "");
   }
   await list({ limit: 1 });
-  const paths = [`tasks/${idOf(2)}.jsonl`, `submitted/${idOf(2)}.jsonl`, `flags/${idOf(2)}.json`]
+  const paths = [`tasks/${idOf(2)}.jsonl`, `records/${idOf(2)}.jsonl`]
     .map((name) => join(jobsFolder, name));
   for (const path of paths) await Deno.utime(path, 1, 1);
   await prune(0);

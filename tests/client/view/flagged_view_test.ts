@@ -1,13 +1,13 @@
 /** Tests how saved quality flags reach the lists of jobs. */
 
-import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
-import { join } from "node:path";
-import { SavedFlags, type TaskFlags } from "../../../lib/client/local/saved_flags.ts";
+import { deepEqual, doesNotMatch, match } from "node:assert/strict";
+import { savedFlags, saveFlags, type TaskFlags } from "../../../lib/client/local/saved_flags.ts";
 import { measuredIds, withFlags } from "../../../lib/client/view/flagged_view.ts";
 import { type JobView, taskAsJob, type TaskView } from "../../../lib/client/view/task_view.ts";
 import { jobJson, jobLines } from "../../../lib/cli/view/job_table.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const ID = jobIdSchema.parse("job-abcdefghijkl");
@@ -62,12 +62,10 @@ Deno.test("a list shows flagged jobs, and its JSON tells no flags from unknown o
   }
 });
 
-Deno.test("saved flags outlive their measurements, and a damaged file counts as none", () =>
-  withFolder(async (folder) => {
-    const saved = new SavedFlags(folder);
-    await saved.add(ID, new Map([[FIRST, ["jumps"]], [SECOND, ["blank"]]]));
-    await saved.add(ID, new Map([[FIRST, null], [SECOND, []], [THIRD, null]]));
-    deepEqual([...await saved.read(ID)], [[FIRST, ["jumps"]], [SECOND, []], [THIRD, null]]);
-    await Deno.writeTextFile(join(folder, "flags", `${ID}.json`), "[[");
-    equal((await saved.read(ID)).size, 0);
+Deno.test("saved flags outlive their measurements", () =>
+  withFolder((folder) => {
+    const records = new JobRecords(folder);
+    saveFlags(records, new Map([[FIRST, ["jumps"]], [SECOND, ["blank"]]]));
+    saveFlags(records, new Map([[FIRST, null], [SECOND, []], [THIRD, null]]));
+    deepEqual([...savedFlags(records, ID)], [[FIRST, ["jumps"]], [SECOND, []], [THIRD, null]]);
   }));

@@ -1,14 +1,19 @@
 /** Tests how a refused download reaches the list of jobs. */
 
-import { deepEqual, doesNotMatch, equal, fail, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { jobJson, jobLines } from "../../../lib/cli/view/job_table.ts";
-import { RefusedDownloads } from "../../../lib/client/local/refused_downloads.ts";
+import {
+  forgetRefusals,
+  noteRefusal,
+  refusalsIn,
+} from "../../../lib/client/local/refused_downloads.ts";
 import { settledRow } from "../../../lib/client/view/job_row.ts";
 import { withRefusals } from "../../../lib/client/view/refused_view.ts";
 import { type JobView, taskAsJob, type TaskView } from "../../../lib/client/view/task_view.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const ID = jobIdSchema.parse("job-abcdefghijkl");
@@ -45,15 +50,15 @@ Deno.test("a refused download is listed with its reason, until the results are d
 });
 
 Deno.test("a batch shows the refusal of one task, until its next download begins", () =>
-  withFolder(async (folder) => {
+  withFolder((folder) => {
     const tasks = [1, 2].map((number) => ({ ...DONE, jobId: taskIdIn(ID, number) }));
-    const refusals = new RefusedDownloads(folder);
-    const shown = async () => {
-      const job = withRefusals({ ...DONE, tasks }, await refusals.read(fail, (id) => id === ID));
+    const records = new JobRecords(folder);
+    const shown = () => {
+      const job = withRefusals({ ...DONE, tasks }, new Map(refusalsIn(records.read(ID))));
       return [job, ...job.tasks].map(({ downloadError }) => downloadError);
     };
-    await refusals.add(taskIdIn(ID, 2), REASON, SILENT_LOG);
-    deepEqual(await shown(), [REASON, undefined, REASON]);
-    await refusals.remove(taskIdIn(ID, 2));
-    deepEqual(await shown(), [undefined, undefined, undefined]);
+    noteRefusal(records, taskIdIn(ID, 2), REASON, SILENT_LOG);
+    deepEqual(shown(), [REASON, undefined, REASON]);
+    forgetRefusals(records, taskIdIn(ID, 2));
+    deepEqual(shown(), [undefined, undefined, undefined]);
   }));

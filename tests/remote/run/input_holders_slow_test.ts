@@ -106,9 +106,9 @@ Deno.test({
       };
       await submitted("frames");
       const records = recordsOf({ folder });
-      for (const record of await records.list(fail)) {
+      for (const record of [...records.readAll(fail, () => true)].flatMap(([, { runs }]) => runs)) {
         deepEqual(record.package, packagePath);
-        if (before !== undefined) records.save({ ...record, worker: before });
+        if (before !== undefined) records.saveRun({ ...record, worker: before });
       }
       await Deno.remove(join(folder, "results"), { recursive: true });
       await submitted("frames, corrected");

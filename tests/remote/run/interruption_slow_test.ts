@@ -130,7 +130,7 @@ test(
       "SIGINT",
     );
     ok(jobId !== undefined);
-    equal((await recordsOf(request).find(jobId))?.standing, "running");
+    equal(recordsOf(request).notesOn(jobId).run?.standing, "running");
   },
 );
 

@@ -158,7 +158,7 @@ test(
 
 test("a reattached client gets the remaining events and the results", LEARNS, async (scene) => {
   const { request, jobId, identity } = scene;
-  const before = await recordsOf(request).find(jobId);
+  const before = recordsOf(request).notesOn(jobId).run;
   ok(before !== undefined && before.heard.sequence >= 3);
   equal(before.standing, "running");
   equal(before.output_folder, join(request.folder, "results"));
@@ -167,7 +167,7 @@ test("a reattached client gets the remaining events and the results", LEARNS, as
   deepEqual(scene.lines, ["two"]);
   deepEqual([result.epochs, result.firstLoss, result.lastLoss], [2, 0.5, 0.25]);
   equal(await Deno.readTextFile(join(result.folder, "best.ckpt")), "weights\n");
-  const after = await recordsOf(request).find(jobId);
+  const after = recordsOf(request).notesOn(jobId).run;
   equal(after?.standing, "done");
   deepEqual(await new LocalStore(recordsOf(request).folder).tasks.results(jobId), result);
 
@@ -198,18 +198,18 @@ test("an installation that has forgotten the job finds it in the room", LEARNS, 
 
 test("a job of another room is found if its worker is in this one", LEARNS, async (scene) => {
   const records = recordsOf(scene.request);
-  const known = await records.find(scene.jobId);
+  const known = records.notesOn(scene.jobId).run;
   ok(known !== undefined);
   // An earlier release stored only the run's record.
-  for (const name of ["tasks", "copies", "submitted"]) await removeTree(join(records.folder, name));
+  for (const name of ["tasks", "copies", "records"]) await removeTree(join(records.folder, name));
   const earlier = { ...known, room_id: roomOf("elsewhere1") };
   const job_id = jobIdSchema.parse("job-elsewhere000");
-  records.save({ ...earlier, job_id, worker: temporaryIdentity().peerIdOf("absent") });
+  records.saveRun({ ...earlier, job_id, worker: temporaryIdentity().peerIdOf("absent") });
   const { kind, message } = await failureOf(endJob(job_id, "cancel", scene.options));
   equal(kind, "no_worker");
   match(message, /job-\w+ was submitted to room elsewhere1/);
   equal(scene.worker.status, "busy");
-  records.save(earlier);
+  records.saveRun(earlier);
   equal((await endJob(scene.jobId, "cancel", scene.options)).ending.type, "cancelled");
 });
 
@@ -260,7 +260,7 @@ test(
       },
     });
     equal((await failureOf(following)).kind, "worker_lost");
-    equal((await recordsOf(scene.request).find(scene.jobId))?.standing, "running");
+    equal(recordsOf(scene.request).notesOn(scene.jobId).run?.standing, "running");
   },
 );
 
@@ -270,7 +270,7 @@ test("a cancel frees the worker and notifies followers", LEARNS, async (scene) =
   await until("a follower", () => scene.events.some(({ type }) => type === "linked"));
   const { ending } = await endJob(jobId, "cancel", scene.options);
   deepEqual(ending, { type: "cancelled" });
-  equal((await recordsOf(scene.request).find(jobId))?.standing, "cancelled");
+  equal(recordsOf(scene.request).notesOn(jobId).run?.standing, "cancelled");
   equal((await following).kind, "job_cancelled");
   await until("a free worker", () => worker.status === "available");
   const again = await failureOf(endJob(jobId, "cancel", scene.options));
@@ -285,7 +285,7 @@ test(
   async (scene) => {
     const { ending } = await endJob(scene.jobId, "stop", scene.options);
     deepEqual(ending, { type: "done", isStoppedEarly: true });
-    equal((await recordsOf(scene.request).find(scene.jobId))?.standing, "done");
+    equal(recordsOf(scene.request).notesOn(scene.jobId).run?.standing, "done");
     const result = await followJob(scene.follow, scene.options);
     equal(result.isStoppedEarly, true);
     deepEqual(result.files.map(({ path }) => path), ["best.ckpt"]);

@@ -11,7 +11,7 @@ import type { JobId, PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../../lib/remote/run/event.ts";
 import type { FinishedRun } from "../../../lib/remote/run/following.ts";
-import { JobRecords } from "../../../lib/remote/run/job_records.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import type { JobRequest } from "../../../lib/remote/run/job_request.ts";
 import { FOR_EVERYONE, RoomOwner } from "../../../lib/remote/room/room_owner.ts";
 import { MountTable } from "../../../lib/files/mounts/mount_table.ts";

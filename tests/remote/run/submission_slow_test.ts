@@ -194,7 +194,7 @@ test("results that arrive during Ctrl-C are recorded", WRITES, async ({ signalin
     String(await endOf(submit(signaling, { ...request, watch, signal: interrupt.signal }))),
     /Ctrl-C/,
   );
-  const [record] = await recordsOf(request).list(() => {});
+  const [record] = await recordsOf(request).runOutlines(() => {});
   const result = record &&
     await new LocalStore(recordsOf(request).folder).tasks.results(record.job_id);
   ok(result);

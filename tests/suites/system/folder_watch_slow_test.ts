@@ -89,7 +89,7 @@ Deno.test("killed and doubled watches neither repeat nor lose a video", () =>
     await killed.status;
     await Deno.remove(hold);
     // A crash between the two records of a task leaves this: a submission without a journal.
-    const submitted = join(stage.folder, "laptop", "jobs", "submitted");
+    const submitted = join(stage.folder, "laptop", "jobs", "records");
     const [name = ""] = readdirSync(submitted);
     const text = await Deno.readTextFile(join(submitted, name));
     await Deno.writeTextFile(

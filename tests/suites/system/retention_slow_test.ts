@@ -5,6 +5,8 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import { eventually } from "../../support/condition.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
@@ -30,9 +32,14 @@ Deno.test("e2e: a model is kept until it is fetched, also under a short worker i
       await Deno.remove(join(folder, "tasks"), { recursive: true });
     }
     await stage.worker("box", trainer);
-    const path = join(home, "jobs", `${id}.json`);
-    const { home: _results, ...record } = JSON.parse(await Deno.readTextFile(path));
-    await Deno.writeTextFile(path, JSON.stringify({ ...record, worker: peerId.slice(0, -10) }));
+    const { run: followed } = new JobRecords(join(home, "jobs")).notesOn(jobIdSchema.parse(id));
+    ok(followed?.package);
+    const { home: _results, ...record } = followed;
+    await Deno.remove(join(home, "jobs", "records"), { recursive: true });
+    await Deno.writeTextFile(
+      join(home, "jobs", `${id}.json`),
+      JSON.stringify({ ...record, version: 1, worker: peerId.slice(0, -10) }),
+    );
 
     const { jobs: [listed] } = JSON.parse(await run("jobs", "--json"));
     deepEqual([listed.worker, listed.expires_at_ms], [peerId, null]);
@@ -46,7 +53,7 @@ Deno.test("e2e: a model is kept until it is fetched, also under a short worker i
     await run("clean");
     ok(!existsSync(job));
     // The worker still lists this input in its cache, which `clean` has emptied.
-    await run("train", record.package, "--runner", "demo", "--epochs", "1", "--output", "next");
+    await run("train", followed.package, "--runner", "demo", "--epochs", "1", "--output", "next");
 
     // A second computer comes too late for results that were downloaded and cleaned up.
     const { jobs }: { jobs: { job_id: string }[] } = JSON.parse(await run("jobs", "--json"));

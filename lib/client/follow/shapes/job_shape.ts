@@ -5,7 +5,7 @@ import type { ProgressWatcher, SubmissionEvent } from "../../../remote/run/event
 import type { JobContext } from "../../connection/job_context.ts";
 import type { ResultTarget } from "../../local/local_tasks.ts";
 import type { FollowResult } from "../../view/follow_result.ts";
-import type { SubmittedTask } from "../../view/submission_record.ts";
+import type { SubmittedTask } from "../../../results/submission_record.ts";
 import type { JobFollower } from "../job_follower.ts";
 import type { FollowSettings, TaskDriver } from "../task_driver.ts";
 

@@ -3,7 +3,7 @@
 import type { SubmissionEvent } from "../../../remote/run/event.ts";
 import type { RequestInfo } from "../../../results/provenance.ts";
 import type { FollowResult } from "../../view/follow_result.ts";
-import type { SubmittedTask } from "../../view/submission_record.ts";
+import type { SubmittedTask } from "../../../results/submission_record.ts";
 import type { TaskDriver, TaskOutcome } from "../task_driver.ts";
 import { withIncomplete } from "./incomplete_job.ts";
 import type { JoinedJob, ShapeDelivery } from "./job_shape.ts";

@@ -18,7 +18,7 @@ import { isShard, taskIds } from "../../tasks/task_traits.ts";
 import type { FollowResult } from "../../view/follow_result.ts";
 import type { JobModel, MissingModels } from "../../view/job_models.ts";
 import { PartEvents, type PartTitle } from "../../view/part_events.ts";
-import type { SubmittedTask } from "../../view/submission_record.ts";
+import type { SubmittedTask } from "../../../results/submission_record.ts";
 import { partTarget } from "../part_results.ts";
 import type { TaskDriver, TaskOutcome } from "../task_driver.ts";
 import { withIncomplete } from "./incomplete_job.ts";

@@ -1,15 +1,9 @@
-/**
- * Decides from this computer's files whether a task is finished, and where its results are.
- *
- * The files are written at different moments and expire separately, so they can disagree. This is the
- * only place that ranks them.
- */
+/** Decides from this computer's files whether a task is finished, and where its results are. */
 
 import type { JobId } from "../../../base/id.ts";
-import type { RecordedStatus } from "../../../remote/core/job_state.ts";
+import type { RecordedStatus } from "../../../protocol/job/saved_progress.ts";
 import {
   fetchedRun,
-  isFinished,
   isForgottenTask,
   isLostTask,
   newestRun,
@@ -27,7 +21,7 @@ import type { TaskState } from "../../../protocol/job/task.ts";
  */
 export type PredictionsOrigin = "unread" | "absent" | "own" | "foreign" | "unrecorded";
 
-/** The part of a run record that tells how far the run has got. `home` lists its downloaded files. */
+/** The part of a run's notes that tells how far the run has got. `home` lists its downloaded files. */
 export interface RunRecordState {
   readonly job_id: JobId;
   readonly standing: RecordedStatus;
@@ -36,7 +30,7 @@ export interface RunRecordState {
 
 /** What this computer's files say about one task. */
 export interface TaskFiles {
-  /** From the journal. Jobs of other computers and of early releases have none. */
+  /** From the journal. Jobs of other computers and of early releases have none, and it expires. */
   readonly task: Task | undefined;
   /** The last run that was followed here. The videos of a batch have none. */
   readonly record: RunRecordState | undefined;
@@ -83,7 +77,7 @@ const RECORDED_STATES = {
 
 export function localState(files: TaskFiles): LocalState {
   const { task, record, predictions } = files;
-  const state = rankedState(files);
+  const state = stateOf(files);
   const download = downloadOf(files, state);
   const isOwed = isOwedByWatch(files, state, download);
   const isLost = state === "failed" && (task ? isLostTask(task) : record?.standing === "lost");
@@ -93,29 +87,18 @@ export function localState(files: TaskFiles): LocalState {
   return { state, isLost, download, needsOnlyCleanup, predictions, isOwed };
 }
 
-/** Returns a task's state in the words of a run record. */
+/** Returns a task's state in the words of a run's notes. */
 export function recordedStatus({ state, isLost }: LocalState): RecordedStatus {
   if (state === "succeeded") return "done";
   if (state === "failed") return isLost ? "lost" : state;
   return state === "cancelled" ? state : "running";
 }
 
-/**
- * The journal wins, because it merges what every keeper knows: a training may succeed although it was
- * cancelled here. The run record only adds the end of a run that the journal still shows as running.
- */
-function rankedState({ task, record, predictions }: TaskFiles): LocalState["state"] {
-  if (task === undefined) {
-    if (predictions === "own") return "succeeded";
-    return record === undefined ? "unknown" : RECORDED_STATES[record.standing];
-  }
-  const state = taskState(task);
-  if (isFinished(state) || record === undefined || !isCurrent(record, task)) return state;
-  const { standing } = record;
-  // The journal knows of that success too, and that its result has since been lost or outdated.
-  if (newestRun(task.record)?.end?.state === "succeeded") return state;
-  // A lost run is repeated, so it does not end its task.
-  return standing === "running" || standing === "lost" ? state : RECORDED_STATES[standing];
+/** Only a task without a journal is judged by what this computer has seen of it. */
+function stateOf({ task, record, predictions }: TaskFiles): LocalState["state"] {
+  if (task !== undefined) return taskState(task);
+  if (predictions === "own") return "succeeded";
+  return record === undefined ? "unknown" : RECORDED_STATES[record.standing];
 }
 
 /** A staging folder wins, because some builds up to 0.2.0 recorded a download before they saved it. */
@@ -143,7 +126,7 @@ function isOwedByWatch(
   return predictions === "unread" && state === "succeeded" && isUnassessed;
 }
 
-/** Returns whether a run record is about the run that counts, and not one that was replaced. */
+/** Returns whether the notes are about the run that counts, and not one that was replaced. */
 function isCurrent({ job_id: runId }: RunRecordState, task: Task): boolean {
   const run = validResults(task)[0] ?? newestRun(task.record);
   return run === undefined || run.number <= runNumberOf(runId);

@@ -1,24 +1,29 @@
 /** Tests a client's job records, and the job list that is built from them. */
 
-import { deepEqual, equal, fail, match, rejects } from "node:assert/strict";
-import { join } from "node:path";
-import { followedRuns, placesToAsk } from "../../../lib/client/compat/old_jobs.ts";
-import { type FollowedLocalTask, LocalTasks } from "../../../lib/client/local/local_tasks.ts";
-import { stateLabel } from "../../../lib/client/view/task_view.ts";
-import { isJobId, isPeerId, isRoomId } from "../../../lib/base/id.ts";
-import type { LogLevel } from "../../../lib/base/log.ts";
-import { instant } from "../../../lib/base/time.ts";
-import { JobState, NO_PROGRESS } from "../../../lib/remote/core/job_state.ts";
-import { EarlierResults } from "../../../lib/remote/run/earlier_results.ts";
-import { type JobRecord, JobRecords } from "../../../lib/remote/run/job_records.ts";
-import { RecordWriter } from "../../../lib/remote/run/record_writer.ts";
-import { BLOCK_BYTES } from "../../../lib/files/core/block.ts";
-import { sha256Of } from "../../../lib/files/transfer/file_digest.ts";
-import { pruneClientFolder } from "../../../lib/keeper/retention_pass.ts";
-import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
-import { untaskedViews } from "../../client/view/untasked_views.ts";
-import { withFolder } from "../../support/condition.ts";
-import { list } from "./waiting_room.ts";
+import { deepEqual, equal, fail, match, throws } from "node:assert/strict";
+import { join, resolve } from "node:path";
+import { followedRuns, placesToAsk } from "../../lib/client/compat/old_jobs.ts";
+import type { FollowedLocalTask } from "../../lib/client/local/local_tasks.ts";
+import { stateLabel } from "../../lib/client/view/task_view.ts";
+import { isJobId, isPeerId, isRoomId } from "../../lib/base/id.ts";
+import type { LogLevel } from "../../lib/base/log.ts";
+import { DAY_MS, instant } from "../../lib/base/time.ts";
+import { LocalStore } from "../../lib/client/local/local_store.ts";
+import { JobState, NO_PROGRESS } from "../../lib/remote/core/job_state.ts";
+import { EarlierResults } from "../../lib/remote/run/earlier_results.ts";
+import { JobRecords } from "../../lib/results/job_records.ts";
+import type { RunNotes } from "../../lib/results/task_notes.ts";
+import { RecordWriter } from "../../lib/remote/run/record_writer.ts";
+import { BLOCK_BYTES } from "../../lib/files/core/block.ts";
+import { sha256Of } from "../../lib/files/transfer/file_digest.ts";
+import { pruneClientFolder } from "../../lib/keeper/retention_pass.ts";
+import { withSlashes } from "../../lib/os/platform/paths.ts";
+import type { WorkerView } from "../../lib/protocol/worker/worker.ts";
+import { previousWorkerOf } from "../../lib/remote/run/input_holders.ts";
+import { untaskedViews } from "../client/view/untasked_views.ts";
+import { SCRIPTED } from "../remote/run/submission_scene.ts";
+import { withFolder } from "../support/condition.ts";
+import { list } from "../remote/run/waiting_room.ts";
 
 function named<Name extends string>(text: string, form: (text: string) => text is Name): Name {
   if (!form(text)) throw new Error(`Expected a well-formed name, got ${text}`);
@@ -31,9 +36,8 @@ const BOB = named("laptop-y-bobbobbobbbobbobbobb", isPeerId);
 const ONE = named("job-one11111", isJobId);
 const TWO = named("job-two22222", isJobId);
 
-function record(changes: Partial<JobRecord> = {}): JobRecord {
+function record(changes: Partial<RunNotes> = {}): RunNotes {
   return {
-    version: 1,
     job_id: ONE,
     room_id: ROOM,
     worker: named("gpu-a-aaaaaaaaaaaaaaaaaaaa", isPeerId),
@@ -60,28 +64,62 @@ function worker(name: string, changes: Partial<WorkerView> = {}): WorkerView {
   };
 }
 
-Deno.test("job records: saved records are found by later commands, newest first", () =>
+const pathOf = (folder: string, id: string) => join(folder, "records", `${id}.jsonl`);
+
+Deno.test("job records: saved runs are found by later commands, newest first", () =>
   withFolder(async (folder) => {
-    const records = new JobRecords(join(folder, "jobs"));
-    equal(await records.find(ONE), undefined);
-    deepEqual(await records.list(fail), []);
-    records.save(record());
-    records.save(record({ job_id: TWO, started_at_ms: 2_000 }));
-    records.save(record({ standing: "done" }));
-    await Deno.writeTextFile(join(folder, "jobs", "notes.txt"), "mine");
-    const later = new JobRecords(join(folder, "jobs"));
-    deepEqual(await later.find(ONE), record({ standing: "done" }));
-    deepEqual((await later.list(fail)).map(({ job_id }) => job_id), [TWO, ONE]);
+    const records = new JobRecords(folder);
+    const later = new JobRecords(folder);
+    deepEqual([later.notesOn(ONE), await later.runOutlines(fail)], [{}, []]);
+    records.saveRun(record());
+    records.saveRun(record({ job_id: TWO, started_at_ms: 2_000 }));
+    deepEqual(later.notesOn(ONE).run, record());
+    records.saveRun(record({ standing: "done" }));
+    await Deno.writeTextFile(join(folder, "records", "notes.txt"), "mine");
+    deepEqual(later.notesOn(ONE).run, record({ standing: "done" }));
+    deepEqual((await later.runOutlines(fail)).map(({ job_id }) => job_id), [TWO, ONE]);
+  }));
+
+Deno.test("job records: the progress of an earlier run does not change a later one", () =>
+  withFolder((folder) => {
+    const records = new JobRecords(folder);
+    const id = named("job-abcdefghijkl", isJobId);
+    const second = record({ job_id: named(`${id}run2abcdef`, isJobId) });
+    records.saveRun(second);
+    records.add([{ id, progress: { job_id: id, standing: "lost", heard: NO_PROGRESS } }]);
+    deepEqual(records.notesOn(id).run, second);
+  }));
+
+Deno.test("job records: a line that a crash has cut off at any byte loses only itself", () =>
+  withFolder((folder) => {
+    new JobRecords(folder).saveRun(record());
+    const before = Deno.readTextFileSync(pathOf(folder, ONE));
+    const line = `\n${JSON.stringify({ id: ONE, refusal: "The disk is full" })}`;
+    const cuts = Array.from(line, (_, at) => line.slice(0, at));
+    for (const cut of [...cuts, "\0".repeat(20), `${"\0".repeat(9)}${line.slice(9)}\n`]) {
+      Deno.writeTextFileSync(pathOf(folder, ONE), before + cut);
+      const records = new JobRecords(folder);
+      deepEqual(records.notesOn(ONE), { run: record() });
+      records.add([{ id: ONE, flags: [] }]);
+      for (const reader of [records, new JobRecords(folder)]) {
+        deepEqual(reader.notesOn(ONE), { run: record(), flags: [] });
+      }
+    }
   }));
 
 Deno.test("job records: the latest worker for a package is found per room", () =>
   withFolder(async (folder) => {
     const records = new JobRecords(folder);
     const other = named("gpu-b-bbbbbbbbbbbbbbbbbbbb", isPeerId);
-    const there = { package: "/fly.slp" };
-    records.save(record(there));
-    records.save(record({ ...there, job_id: TWO, started_at_ms: 2_000, worker: other }));
-    const last = (place: string, roomId = ROOM) => records.lastWorkerFor({ roomId, place }, fail);
+    const there = { package: withSlashes(resolve("/fly.slp")) };
+    records.saveRun(record(there));
+    records.saveRun(record({ ...there, job_id: TWO, started_at_ms: 2_000, worker: other }));
+    const last = (packagePath: string, roomId = ROOM) =>
+      previousWorkerOf(
+        { packagePath, spec: SCRIPTED, outputFolder: "", reattachMs: 0 },
+        records,
+        { room: { roomId }, log: { write: fail } },
+      );
     equal(await last("/fly.slp"), other);
     equal(await last("/mouse.slp"), undefined);
     equal(await last("/fly.slp", named("room67890", isRoomId)), undefined);
@@ -92,33 +130,32 @@ Deno.test("earlier results are reused from the folder that `results` has put the
     const records = new JobRecords(join(folder, "jobs"));
     const file = { path: "best.ckpt", bytes: 2 * BLOCK_BYTES, sha256: sha256Of("a".repeat(64)) };
     const labels = { package: "/flies.pkg.slp" };
-    records.save(record({ ...labels, home: { files: [file] }, fetched_to: { folder } }));
+    records.saveRun(record({ ...labels, home: { files: [file] }, fetched_to: { folder } }));
     const earlier = new EarlierResults(records, record({ ...labels, job_id: TWO }));
     equal(await earlier.hasChunks(), false);
     await Deno.writeTextFile(join(folder, file.path), "weights");
     equal(await earlier.hasChunks(), true);
   }));
 
-Deno.test("job records: an invalid file is reported by name", () =>
-  withFolder(async (folder) => {
-    await Deno.writeTextFile(join(folder, `${ONE}.json`), `{"version":2}`);
-    await rejects(new JobRecords(folder).find(ONE), /Cannot read the job record .*job-one11111/);
-  }));
-
-Deno.test("job records: one that cannot be read does not hide the others", () =>
+Deno.test("job records: a damaged one is reported by name, and does not hide the others", () =>
   withFolder(async (folder) => {
     const records = new JobRecords(folder);
-    records.save(record());
-    await Deno.writeTextFile(join(folder, `${TWO}.json`), `{"version":2}`);
+    for (const job_id of [ONE, TWO]) records.saveRun(record({ job_id }));
+    const text = await Deno.readTextFile(pathOf(folder, TWO));
+    await Deno.writeTextFile(pathOf(folder, TWO), text.replace("{", "?"));
     const unread: string[] = [];
-    const found = await records.list((reason) => void unread.push(reason));
-    deepEqual(found.map(({ job_id }) => job_id), [ONE]);
-    equal(unread.length, 1);
-    match(
-      unread.join(),
-      /Cannot read the job record .*job-two22222.*: it was written by a newer version; update/,
-    );
+    const found = await records.runOutlines((reason) => void unread.push(reason));
+    deepEqual([found.map(({ job_id }) => job_id), unread.length], [[ONE], 1]);
+    match(unread.join(), /Cannot read the job record .*job-two22222/);
+    throws(() => records.notesOn(TWO), /job-two22222/);
   }));
+
+const prune = (folder: string, nowMs: number) =>
+  pruneClientFolder(
+    folder,
+    { log: { write: fail }, checkClock: () => Promise.resolve(undefined) },
+    nowMs,
+  );
 
 Deno.test("job records: only closed jobs are pruned by count, and never by reading", () =>
   withFolder(async (folder) => {
@@ -127,44 +164,56 @@ Deno.test("job records: only closed jobs are pruned by count, and never by readi
     for (let place = 0; place < 206; place++) {
       const job_id = named(`job-${String(place).padStart(8, "0")}`, isJobId);
       const state = open[place] ?? { standing: "done" as const, home: { files: [] } };
-      const text = JSON.stringify(record({ job_id, started_at_ms: place, ...state }));
-      Deno.writeTextFileSync(join(folder, `${job_id}.json`), text);
+      records.saveRun(record({ job_id, started_at_ms: place, ...state }));
     }
-    await Deno.mkdir(join(folder, "copies", "job-00000003"), { recursive: true });
-    equal((await records.list(fail)).length, 206);
-    await pruneClientFolder(
-      folder,
-      { log: { write: fail }, checkClock: () => fail("no age") },
-      1_000,
-    );
-    const kept = (await records.list(fail)).map(({ started_at_ms }) => started_at_ms);
-    deepEqual(kept.slice(199), [6, 3, 2, 1, 0]);
+    equal((await records.runOutlines(fail)).length, 206);
+    await prune(folder, 1_000);
+    const kept = (await records.runOutlines(fail)).map(({ started_at_ms }) => started_at_ms);
+    deepEqual(kept.slice(199), [6, 2, 1, 0]);
+  }));
+
+Deno.test("job records: an expired job keeps only its download, and a batch nothing", () =>
+  withFolder(async (folder) => {
+    const store = new LocalStore(folder);
+    for (const job_id of [ONE, TWO]) {
+      store.addTask(
+        { version: 1, job_id, room_id: ROOM, run_name: "fly", submitted_at_ms: 0, is_batch: false },
+        { id: job_id, name: "a.mp4", package: "a.mp4", output_folder: "/results" },
+      );
+    }
+    const run = record({ standing: "done", home: { files: [] } });
+    store.records.add([{ id: ONE, run, flags: [] }]);
+    await prune(folder, Date.now() + DAY_MS);
+    equal((await store.submissions(fail)).length, 2);
+    await prune(folder, Date.now() + 400 * DAY_MS);
+    deepEqual([await store.submissions(fail), store.records.notesOn(ONE)], [[], { run }]);
+    deepEqual([...store.records.stamps().keys()], [ONE]);
   }));
 
 const log = (lines: string[]) => ({
   write: (_level: LogLevel, message: string) => void lines.push(message),
 });
 
-Deno.test("record writer: it is written at most once a second, and at the end", () =>
-  withFolder(async (folder) => {
+Deno.test("record writer: output is noted twice a minute, and at the end", () =>
+  withFolder((folder) => {
     const records = new JobRecords(folder);
     const state = new JobState();
     const recordWriter = new RecordWriter(records, state, { record: record(), log: log([]) });
     recordWriter.onEvent(instant(0));
     recordWriter.close();
-    equal(await records.find(ONE), undefined, "A job that has not said a word is none");
+    equal(records.notesOn(ONE).run, undefined, "A job that has not said a word is none");
     const stamp = { job_id: ONE, attempt: 1 };
-    const heardAt = async (sequence: number, now: number) => {
+    const heardAt = (sequence: number, now: number) => {
       state.apply({ type: "job_log", ...stamp, sequence, stream: "stdout", text: "on" });
       recordWriter.onEvent(instant(now));
-      return (await records.find(ONE))?.heard.sequence;
+      return records.notesOn(ONE).run?.heard.sequence;
     };
-    deepEqual(await heardAt(1, 1_000), 1);
-    deepEqual(await heardAt(2, 1_500), 1);
-    deepEqual(await heardAt(3, 2_000), 3);
+    deepEqual(heardAt(1, 1_000), 1);
+    deepEqual(heardAt(2, 30_000), 1);
+    deepEqual(heardAt(3, 31_000), 3);
     state.apply({ type: "job_cancelled", ...stamp, sequence: 4, duration_ms: 1 });
     recordWriter.close();
-    const last = await records.find(ONE);
+    const last = records.notesOn(ONE).run;
     deepEqual([last?.heard.sequence, last?.standing], [4, "cancelled"]);
   }));
 
@@ -179,7 +228,7 @@ Deno.test("record writer: a write error is logged once, and a download after it 
     equal(lines.length, 1);
     await Deno.remove(join(folder, "jobs"));
     recordWriter.onDownloaded({ files: [] });
-    deepEqual((await records.find(ONE))?.home, { files: [] });
+    deepEqual(records.notesOn(ONE).run?.home, { files: [] });
   }));
 
 Deno.test("record writer: a keeper that serves the results does not replace their worker's versions", () => {
@@ -204,11 +253,11 @@ Deno.test("record writer: a keeper that serves the results does not replace thei
 });
 
 /** Saves the records, and reads them back in the same order. */
-async function followed(records: readonly JobRecord[]): Promise<FollowedLocalTask[]> {
+async function followed(records: readonly RunNotes[]): Promise<FollowedLocalTask[]> {
   let tasks: FollowedLocalTask[] = [];
-  await withFolder(async (folder) => {
-    for (const one of records) new JobRecords(folder).save(one);
-    tasks = await new LocalTasks(folder).followed(fail);
+  await withFolder((folder) => {
+    for (const one of records) new JobRecords(folder).saveRun(one);
+    tasks = new LocalStore(folder).tasks.followed(fail, () => true);
   });
   return records.flatMap(({ job_id }) => tasks.filter(({ id }) => id === job_id));
 }

@@ -1,12 +1,11 @@
-/** Defines the file format of a computer's submissions. */
+/** Defines what a computer records when it submits a job. */
 
 import { z } from "zod";
-import { folderMarkSchema } from "../../os/mount_point.ts";
-import { requestFactsSchema } from "../../results/provenance.ts";
-import { resultLayoutSchema } from "../../results/result_layout.ts";
-import { jobIdSchema, roomIdSchema, sha256Schema } from "../../protocol/name/name.ts";
+import { folderMarkSchema } from "../os/mount_point.ts";
+import { requestFactsSchema } from "./provenance.ts";
+import { resultLayoutSchema } from "./result_layout.ts";
+import { jobIdSchema, roomIdSchema, sha256Schema } from "../protocol/name/name.ts";
 
-/** The first line of a job's file. */
 export const submissionHeaderSchema = z.object({
   version: z.literal(1),
   job_id: jobIdSchema,
@@ -20,7 +19,6 @@ export const submissionHeaderSchema = z.object({
   description: z.unknown().optional(),
 });
 
-/** Each further line. */
 export const submittedTaskSchema = z.object({
   id: jobIdSchema,
   /** Its input, as the user named it. */

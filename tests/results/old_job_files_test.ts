@@ -1,0 +1,126 @@
+/** Tests the conversion of the files in which version 0.7.0 has kept a job. */
+
+import { deepEqual, equal, fail, match, ok, throws } from "node:assert/strict";
+import { globSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { jobIdSchema } from "../../lib/protocol/name/name.ts";
+import { JobRecords } from "../../lib/results/job_records.ts";
+import { withFolder } from "../support/condition.ts";
+import { spyOn } from "../support/file_reads.ts";
+
+const JOB = jobIdSchema.parse("job-abcdefghijkl");
+const [FIRST, SECOND] = [`${JOB}t1`, `${JOB}t2`];
+const CHANGED_AT = new Date("2026-05-01");
+
+const HEADER = {
+  version: 1,
+  job_id: JOB,
+  room_id: "room12345",
+  run_name: "flies",
+  submitted_at_ms: 5,
+  is_batch: false,
+};
+const ENTRIES = [SECOND, FIRST].map((id) => (
+  { id, name: "a.slp", package: "/a.slp", output_folder: "/models" }
+));
+const RUN = {
+  job_id: `${FIRST}run2abcdef`,
+  room_id: "room12345",
+  worker: "gpu-a-aaaaaaaaaaaaaaaaaaaa",
+  run_name: "flies",
+  output_folder: "/models",
+  started_at_ms: 6,
+  standing: "done",
+  heard: { sequence: 9, epochs: 2, first_loss: 1, last_loss: 0.5, done: "whole" },
+  home: { files: [] },
+};
+const SIGHTING = { predictions: "/a.predictions.slp", corrected: { file: "/fixed.slp" } };
+
+const FILES = {
+  [`submitted/${JOB}.jsonl`]: `${
+    [HEADER, ...ENTRIES].map((line) => JSON.stringify(line)).join("\n")
+  }\n{"id":"cut`,
+  [`${FIRST}.json`]: JSON.stringify({ version: 1, ...RUN }),
+  [`unassessed/${SECOND}`]: "",
+  [`refused/${SECOND}.json`]: '"The disk is full"',
+  [`flags/${JOB}.json`]: JSON.stringify([[FIRST, ["blank"]], [SECOND, null]]),
+  [`seen/${JOB}.json`]: JSON.stringify({ [FIRST]: SIGHTING }),
+};
+
+function writeOld(folder: string, files: Record<string, string> = FILES): void {
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(folder, name);
+    Deno.mkdirSync(dirname(path), { recursive: true });
+    Deno.writeTextFileSync(path, text);
+    Deno.utimeSync(path, CHANGED_AT, CHANGED_AT);
+  }
+}
+
+function assertConverted(folder: string): void {
+  const { header, entries, tasks } = new JobRecords(folder).read(JOB);
+  deepEqual([header, [...entries.values()]], [HEADER, ENTRIES]);
+  deepEqual(Object.fromEntries(tasks), {
+    [FIRST]: { run: RUN, flags: ["blank"], sighting: SIGHTING },
+    [SECOND]: { is_unassessed: true, refusal: "The disk is full", flags: null },
+  });
+  deepEqual(globSync("**/job-*", { cwd: folder }), [join("records", `${JOB}.jsonl`)]);
+}
+
+Deno.test("old job files become one record of the same age", () =>
+  withFolder((folder) => {
+    writeOld(folder);
+    assertConverted(folder);
+    deepEqual(Deno.statSync(join(folder, "records", `${JOB}.jsonl`)).mtime, CHANGED_AT);
+  }));
+
+Deno.test("a conversion that ends before any of its file operations is completed by the next", async () => {
+  let last = 0;
+  for (let isCut = true; isCut; last++) {
+    await withFolder((folder) => {
+      writeOld(folder);
+      let calls = 0;
+      {
+        using spies = new DisposableStack();
+        for (const name of ["mkdirSync", "openSync", "utimeSync", "removeSync"] as const) {
+          spies.use(spyOn(Deno, name, () => ok(calls++ < last, "Killed")));
+        }
+        new JobRecords(folder).stamps();
+      }
+      isCut = calls > last;
+      assertConverted(folder);
+    });
+  }
+  ok(last > Object.keys(FILES).length);
+});
+
+Deno.test("a conversion that was killed while it wrote the record is completed too", () =>
+  withFolder((folder) => {
+    writeOld(folder);
+    assertConverted(folder);
+    const path = join(folder, "records", `${JOB}.jsonl`);
+    const text = Deno.readTextFileSync(path);
+    for (let length = 0; length < text.length; length += 37) {
+      Deno.writeTextFileSync(path, text.slice(0, length));
+      writeOld(folder);
+      assertConverted(folder);
+    }
+  }));
+
+Deno.test("a damaged old file stays with its job's others, and hides no other job", () =>
+  withFolder(async (folder) => {
+    const other = jobIdSchema.parse("job-mnopqrstuvwx");
+    writeOld(folder, {
+      ...FILES,
+      [`${FIRST}.json`]: "{",
+      [`${other}.json`]: JSON.stringify({ version: 1, ...RUN, job_id: other }),
+      [`flags/${other}.json`]: "[[",
+    });
+    const records = new JobRecords(folder);
+    throws(() => records.read(JOB), /Delete .*t1\.json if it is damaged/);
+    const unread: string[] = [];
+    const runs = await records.runOutlines((reason) => void unread.push(reason));
+    deepEqual(runs.map(({ job_id }) => job_id), [other]);
+    match(unread.join(), new RegExp(`^Cannot convert the files of ${JOB}`));
+    Deno.removeSync(join(folder, `${FIRST}.json`));
+    equal((await new JobRecords(folder).summaries(fail)).get(JOB)?.submission?.tasks, 2);
+  }));
