@@ -125,7 +125,7 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
     },
     {
       name: "cancel",
-      purpose: "Cancel a queued or running job and discard its results",
+      purpose: "Cancel queued or running jobs and discard their results",
       isMain: true,
       keepsRights: true,
       load: async () => (await import("./job_end.ts")).cancelCommand,

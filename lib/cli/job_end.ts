@@ -1,23 +1,25 @@
 /**
  * The `cancel` and `stop` commands: end a job and discard or keep its results so far. A queued job
- * can also be cancelled.
+ * can also be cancelled, and `cancel` takes several jobs.
  */
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional } from "@optique/core/modifiers";
+import { multiple, optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
+import type { Job } from "../api/job.ts";
 import type { EndedBatch, Ending, EndReport } from "../client/tasks/job_ending.ts";
 import { type MissingModels, missingText } from "../client/view/job_models.ts";
 import type { JobId, PeerId } from "../base/id.ts";
+import { mapInGroups } from "../os/in_groups.ts";
 import { count } from "../text/amount.ts";
 import type { EndRequest } from "../protocol/job/run.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
-import { defineCommand } from "./command/command.ts";
+import { defineCommand, printFailure } from "./command/command.ts";
 import { withRoomFlags } from "./command/room_hint.ts";
-import { jobArgument, resolveJobId } from "./job/job_option.ts";
+import { jobArgument, resolveJobId, resolveJobIds } from "./job/job_option.ts";
 import { type JobSessionFlags, withRoom } from "./job/job_session.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
@@ -27,11 +29,9 @@ import type { Io } from "./terminal/io.ts";
 import { jsonOption } from "./terminal/toggle.ts";
 import { missingJson } from "./view/job_report.ts";
 
-const jobOptions = {
-  job: jobArgument,
-  rtc: rtcOption,
-  json: jsonOption,
-};
+type EndFlags = JobSessionFlags & { readonly json: boolean; readonly model?: string | undefined };
+
+const endOptions = { rtc: rtcOption, json: jsonOption };
 
 const modelOption = optional(option("--model", string({ metavar: "NAME" }), {
   description:
@@ -49,10 +49,36 @@ const BETWEEN_RUNS =
   "The job is moving to another worker, and will stop there as soon as it has continued.";
 
 export const cancelCommand = defineCommand({
-  examples: ["sleap-rtc cancel job-abcdefghijkl", "sleap-rtc cancel job-abcdefghijkl --json"],
+  examples: [
+    "sleap-rtc cancel job-abcdefghijkl",
+    "sleap-rtc cancel first second",
+    "sleap-rtc cancel job-abcdefghijkl --json",
+  ],
   exits: EXITS,
-  parser: merge(object("Job", jobOptions), roomOptions, logOptions),
-  run: (flags, io) => end("cancel", flags, io),
+  parser: merge(
+    object("Job", { jobs: multiple(jobArgument, { min: 1 }), ...endOptions }),
+    roomOptions,
+    logOptions,
+  ),
+  async run(flags, io) {
+    const ids = await resolveJobIds(flags, io);
+    return await withRoom(flags, io, async (room) => {
+      using _note = waitingNote("cancel", io);
+      // An unreachable room is one error, and not one for each job.
+      await room.enter();
+      // One at a time, each cancelled job would free its GPU for the next one on the list.
+      const codes = await mapInGroups(ids, async (id) => {
+        try {
+          return await end("cancel", room.jobWithId(id), flags, io);
+        } catch (error) {
+          const endsAll = io.interruption().aborted || error instanceof Deno.errors.BrokenPipe;
+          if (endsAll || flags.jobs.length === 1) throw error;
+          return await printFailure(error, flags, io, id);
+        }
+      });
+      return codes.find((code) => code !== EXIT.ok) ?? EXIT.ok;
+    });
+  },
 });
 
 export const stopCommand = defineCommand({
@@ -62,31 +88,39 @@ export const stopCommand = defineCommand({
     "sleap-rtc stop job-abcdefghijkl --json",
   ],
   exits: EXITS,
-  parser: merge(object("Job", { ...jobOptions, model: modelOption }), roomOptions, logOptions),
-  run: (flags, io) => end("stop", flags, io),
+  parser: merge(
+    object("Job", { job: jobArgument, ...endOptions, model: modelOption }),
+    roomOptions,
+    logOptions,
+  ),
+  async run(flags, io) {
+    const id = await resolveJobId(flags, io);
+    return await withRoom(flags, io, async (room) => {
+      using _note = waitingNote("stop", io);
+      return await end("stop", room.jobWithId(id), flags, io);
+    });
+  },
 });
 
-async function end(
-  how: EndRequest,
-  flags: JobSessionFlags & { job: string; json: boolean; model?: string | undefined },
-  io: Io,
-): Promise<number> {
-  const jobId = await resolveJobId(flags, io);
-  return await withRoom(flags, io, async (room) => {
-    const options = { model: flags.model, waits: () => io.err(BETWEEN_RUNS) };
-    const note = setTimeout(() => io.isErrTerminal && io.err(WAITING[how]), WAITING_NOTE_MS);
-    const ended = await room.jobWithId(jobId).end(how, options).finally(() => clearTimeout(note));
-    const report = ended.type === "job"
-      ? endingReport({ jobId, ...ended }, flags.json)
-      : ended.type === "batch"
-      ? batchEndingReport(jobId, ended.tasks, flags.json)
-      : modelEndingReport(jobId, ended, flags.json);
-    io.out(flags.json ? report : withRoomFlags(report, flags));
-    if (ended.type === "job" && ended.missing && !flags.json) {
-      io.err(withRoomFlags(cleanText(missingText(ended.missing)), flags));
-    }
-    return EXIT.ok;
-  });
+/** Tells a terminal what the command waits for, unless it is disposed of soon. */
+function waitingNote(how: EndRequest, io: Io): Disposable {
+  const timer = setTimeout(() => io.isErrTerminal && io.err(WAITING[how]), WAITING_NOTE_MS);
+  return { [Symbol.dispose]: () => clearTimeout(timer) };
+}
+
+/** Ends one job, and prints how it has ended. */
+async function end(how: EndRequest, job: Job, flags: EndFlags, io: Io): Promise<number> {
+  const ended = await job.end(how, { model: flags.model, waits: () => io.err(BETWEEN_RUNS) });
+  const report = ended.type === "job"
+    ? endingReport({ jobId: job.id, ...ended }, flags.json)
+    : ended.type === "batch"
+    ? batchEndingReport(job.id, ended.tasks, flags.json)
+    : modelEndingReport(job.id, ended, flags.json);
+  io.out(flags.json ? report : withRoomFlags(report, flags));
+  if (ended.type === "job" && ended.missing && !flags.json) {
+    io.err(withRoomFlags(cleanText(missingText(ended.missing)), flags));
+  }
+  return EXIT.ok;
 }
 
 /** Describes a model that was stopped on its own, and the next step. */

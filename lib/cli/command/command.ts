@@ -4,6 +4,7 @@ import type { DocPage } from "@optique/core/doc";
 import { runParser } from "@optique/core/facade";
 import type { Parser } from "@optique/core/parser";
 import { formatUsage, type Usage, type UsageTerm } from "@optique/core/usage";
+import type { JobId } from "../../base/id.ts";
 import { containsInvite, safeMessage } from "../../base/text.ts";
 import { journalPrefix } from "../../os/journal.ts";
 import { expandPath } from "../../os/platform/wildcards.ts";
@@ -162,8 +163,17 @@ async function execute<T extends object>(
   }
 }
 
-/** Prints a command's error and returns its exit code. */
-export async function printFailure(error: unknown, flags: object, io: Io): Promise<number> {
+/**
+ * Prints a command's error and returns its exit code.
+ *
+ * @param jobId The job that the error is about, if the command acts on several.
+ */
+export async function printFailure(
+  error: unknown,
+  flags: object,
+  io: Io,
+  jobId?: JobId,
+): Promise<number> {
   const isJson = "json" in flags && flags.json === true;
   const interruption = io.interruption();
   const report = interruption.aborted
@@ -172,7 +182,7 @@ export async function printFailure(error: unknown, flags: object, io: Io): Promi
       kind: "interrupted",
       message: "Interrupted",
     }
-    : withHint(await failureReportOf(error), flags);
+    : withHint(withJob(await failureReportOf(error), jobId), flags);
   if (isJson) io.out(errorObject(report));
   if (interruption.aborted) io.err(report.message);
   else printError(report.message, io);
@@ -189,6 +199,12 @@ export async function printFailure(error: unknown, flags: object, io: Io): Promi
 export function printError(message: string, io: Io): void {
   io.reportService?.({ phase: { type: "failed", message } });
   io.err(`${journalPrefix("error", io.env)}Error: ${message}`);
+}
+
+function withJob(report: FailureReport, id: JobId | undefined): FailureReport {
+  if (id === undefined) return report;
+  const message = report.message.includes(id) ? report.message : `${id}: ${report.message}`;
+  return { ...report, message, job: { ...report.job, id } };
 }
 
 /** Adds this command's room flags to the commands that the message suggests. */

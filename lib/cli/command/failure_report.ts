@@ -1,6 +1,7 @@
 /** Maps an error to a message and an exit code. */
 
 import { Failure } from "../../base/failure.ts";
+import type { JobId } from "../../base/id.ts";
 import { safeMessage } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
@@ -16,7 +17,7 @@ export interface FailureReport {
   /** Machine-readable category: the kind of a failure, or the name of the exit code. */
   readonly kind: string;
   readonly message: string;
-  readonly job?: Failure["job"];
+  readonly job?: { readonly id: JobId; readonly isQueued?: boolean };
 }
 
 /** Maximum depth of the `cause` chain included in a message. */

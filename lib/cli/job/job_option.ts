@@ -6,10 +6,12 @@ import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { jobsFolderIn } from "../../client/jobs_folder.ts";
 import type { LocalJobs } from "../../client/local_jobs.ts";
+import type { JobView } from "../../client/view/task_view.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { firstOccupant } from "../../os/folder_occupant.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import { secondsValue } from "../option/duration_value.ts";
 import { nameValue } from "../option/name_value.ts";
 import { roomLayer } from "../option/room_option.ts";
@@ -61,17 +63,30 @@ export async function resolveJobId(
   flags: JobSessionFlags & { readonly job: string | undefined },
   io: Io,
 ): Promise<JobId> {
+  return await (await localJobsOf(io)).find(flags.job, io.err, () => listRoomJobs(flags, io));
+}
+
+/** Like {@linkcode resolveJobId} for several names. A job that is named twice is returned once. */
+export async function resolveJobIds(
+  flags: JobSessionFlags & { readonly jobs: readonly string[] },
+  io: Io,
+): Promise<JobId[]> {
+  const local = await localJobsOf(io);
+  const ids: JobId[] = [];
+  let listing: ReturnType<typeof listRoomJobs> | undefined;
+  for (const text of flags.jobs) {
+    ids.push(await local.find(text, io.err, () => listing ??= listRoomJobs(flags, io)));
+  }
+  return [...new Map(ids.map((id) => [jobOfRunId(id), id])).values()];
+}
+
+/** Returns `undefined` if this computer is in no room. */
+async function listRoomJobs(flags: JobSessionFlags, io: Io): Promise<JobView[] | undefined> {
   const { loadConfig } = await import("../../settings/config.ts");
-  return await (await localJobsOf(io)).find(
-    flags.job,
-    io.err,
-    async () => {
-      const { roomSetting } = await import("../../settings/room_access.ts");
-      const config = await loadConfig(await roomLayer(flags, io), io.env);
-      if (roomSetting(config) === undefined && !config.savedRooms?.ids().length) return undefined;
-      return await withRoom({ ...flags, keepsRights: true }, io, (room) => room.list());
-    },
-  );
+  const { roomSetting } = await import("../../settings/room_access.ts");
+  const config = await loadConfig(await roomLayer(flags, io), io.env);
+  if (roomSetting(config) === undefined && !config.savedRooms?.ids().length) return undefined;
+  return await withRoom({ ...flags, keepsRights: true }, io, (room) => room.list());
 }
 
 /**

@@ -287,7 +287,8 @@ export const EVENTS = {
     },
   },
   error: {
-    about: "This is the last line of any command that fails.",
+    about: "This is the last line of a command that fails, except for `cancel` with " +
+      "[several jobs](#ended-job).",
     keys: {
       ok: ["boolean", "False"],
       error: ["text", "The category, such as `mistake`, `no_worker` or `job_failed`"],

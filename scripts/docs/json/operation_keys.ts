@@ -23,7 +23,8 @@ const SIZE_KEYS = {
 export const OPERATION_OUTPUT = {
   "Ended job": {
     about: "`stop` and `cancel` print `ok`, which is true, and a `job` with these keys. " +
-      "With `--model`, it has only `id`, `worker` and `stopped_model`.",
+      "With `--model`, it has only `id`, `worker` and `stopped_model`. For several jobs, `cancel` " +
+      "prints a line for each as it ends: this object, or an [`error`](#error) with its `job_id`.",
     keys: {
       id: ["text", "Its ID"],
       worker: ["text or null", "The worker that ran it or dequeued it. Null for a batch."],

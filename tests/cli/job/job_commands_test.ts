@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { JobView } from "../../../lib/client/view/task_view.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import { isJobId, isPeerId } from "../../../lib/base/id.ts";
+import { printFailure } from "../../../lib/cli/command/command.ts";
 import { enter } from "../../../lib/cli/dispatch.ts";
 import { Detachment } from "../../../lib/cli/job/detachment.ts";
 import { jobReport } from "../../../lib/cli/view/job_report.ts";
@@ -48,6 +49,27 @@ for (const command of ["follow", "cancel", "stop", "results"]) {
     match(io.errLines.join("\n"), /Job `jab-1` not found.*`sleap-rtc jobs`/);
   });
 }
+
+Deno.test("cancel: one unknown name among many is refused, and so is no name", async () => {
+  const io = fakeIo({ env: { SLEAP_RTC_HOME: "no-such-folder" } });
+  const ids = [..."abcdefg"].map((letter) => `job-${letter.repeat(12)}`);
+  equal(await enter(["cancel", ...ids, "jab-1", JOB], io), 2);
+  match(io.errLines.join("\n"), /Job `jab-1` not found/);
+  equal(await enter(["cancel"], io), 2);
+  match(io.errLines.at(-2) ?? "", /argument/);
+});
+
+Deno.test("cancel: an error about one of several jobs names that job once", async () => {
+  const io = fakeIo();
+  for (const message of ["gpu-a has disconnected", `${JOB} has already failed`]) {
+    equal(await printFailure(new Failure("worker_lost", message), { json: true }, io, JOB), 7);
+  }
+  deepEqual(io.errLines, [
+    `Error: ${JOB}: gpu-a has disconnected`,
+    `Error: ${JOB} has already failed`,
+  ]);
+  deepEqual(io.outLines.map((line) => JSON.parse(line).job_id), [JOB, JOB]);
+});
 
 /** Only one test file may load the native addon. See `tests/net/link/webrtc_slow_test.ts`. */
 const WERIFT = ["--rtc", "werift"];

@@ -18,6 +18,10 @@ const jobsSchema = z.object({
     z.object({ job_id: z.string(), standing: z.string(), position: z.int().nullable() }),
   ),
 });
+const outcomeSchema = z.discriminatedUnion("ok", [
+  z.object({ ok: z.literal(true), job: z.object({ id: z.string(), standing: z.string() }) }),
+  z.object({ ok: z.literal(false), job_id: z.string(), error: z.string() }),
+]);
 const queueSchema = z.object({ waiting: z.array(waitingSchema).optional() });
 const whySchema = z.object({
   standing: z.string(),
@@ -136,17 +140,32 @@ Deno.test("e2e: Ctrl-C removes a queued job with a message, and the next job mov
     await Deno.stat(join(stage.folder, "third", "best.ckpt"));
   }));
 
-Deno.test("e2e: cancelling a queued job from another terminal ends its train command", () =>
+Deno.test("e2e: cancel from another terminal ends train commands, and continues after a failure", () =>
   onStage("auto", async (stage) => {
-    const { first, second, jobId } = await oneBehindAnother(stage);
+    const { file, first, second, jobId } = await oneBehindAnother(stage);
+    // The unknown name leaves the job in the queue.
+    await endsWith(stage.lab.start(["cancel", jobId, "no-such-run"]), 2, HANG_MS);
     const { stdout } = await endsWith(stage.lab.start(["cancel", jobId]), 0, HANG_MS);
     assert.match(stdout, new RegExp(`^Cancelled: ${jobId} was removed from the queue by gpu\n`));
     const { stderr } = await endsWith(second, 1, HANG_MS);
     assert.match(stderr, /The queued job was cancelled/);
     const { jobs } = await ask(stage, ["jobs"], jobsSchema);
     assert.deepEqual(jobs.map(({ standing }) => standing), ["running", "cancelled"]);
-    first.signal("SIGINT");
-    await endsWith(first, 130, HANG_MS);
+
+    const third = await trainAs(stage, file, "third", 1_000);
+    const thirdId = await waitsAt(third, 1);
+    const firstId = String(jobs[0]?.job_id);
+    const names = [jobId, firstId, thirdId.slice(4, 12), firstId.slice(0, 12)];
+    const cancel = stage.lab.start(["cancel", ...names, "--json"]);
+    await endsWith(cancel, 1, HANG_MS);
+    const outcomes = cancel.lines.map((line) => outcomeSchema.parse(line))
+      .map((line) => line.ok ? [line.job.id, line.job.standing] : [line.job_id, line.error]);
+    assert.deepEqual(
+      outcomes.toSorted(),
+      [[jobId, "job_cancelled"], [firstId, "cancelled"], [thirdId, "cancelled"]].toSorted(),
+    );
+    await endsWith(first, 1, HANG_MS);
+    await endsWith(third, 1, HANG_MS);
   }));
 
 Deno.test("e2e: cancelling a job removes the request that its killed command has left in the queue", () =>
