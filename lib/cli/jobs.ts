@@ -22,6 +22,7 @@ import { wordValue } from "./option/typed_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { jobJson, jobLines } from "./view/job_table.ts";
+import { openAndRecent, RECENT_JOBS_MAX } from "./view/recent_jobs.ts";
 import { watchJobs } from "./watch/jobs_watch.ts";
 
 const AGE_MAX_MS = 3_650 * DAY_MS;
@@ -51,7 +52,7 @@ const parser = merge(
       description: message`Only jobs queued or started within this time, such as 12h or 7d`,
     })),
     limit: optional(option("--limit", integer({ min: 1, metavar: "N" }), {
-      description: message`Show at most this many jobs`,
+      description: message`Show at most this many jobs (default: all, but on a terminal the open and recent ones)`,
     })),
   }),
   roomOptions,
@@ -73,11 +74,17 @@ export const jobsCommand = defineCommand({
     const { mine, states, name, ageMs, limit, json } = flags;
     const job = flags.job === undefined ? undefined : await resolveJobId(flags, io);
     const sinceMs = ageMs === undefined ? undefined : Date.now() - ageMs;
-    const query = { job, mine, states, name, sinceMs, limit };
-    const lines = (jobs: readonly JobRow[], now = Date.now()) =>
-      json
-        ? [jsonText({ jobs: jobs.map((job) => jobJson(job, now)) })]
-        : jobLines(jobs, now, io, job === undefined ? "job" : "task");
+    const isSearch = states.length > 0 || (job ?? name ?? sinceMs ?? limit) !== undefined;
+    const isShort = io.isTerminal && !json && !isSearch;
+    // One more than is shown tells whether there are older jobs.
+    const depth = isShort && { ownFinishedMin: RECENT_JOBS_MAX + 1 };
+    const query = { job, mine, states, name, sinceMs, limit, ...depth };
+    const lines = (jobs: readonly JobRow[], now = Date.now()) => {
+      if (json) return [jsonText({ jobs: jobs.map((job) => jobJson(job, now)) })];
+      if (!isShort) return jobLines(jobs, now, io, job === undefined ? "job" : "task");
+      const { shown, footer } = openAndRecent(jobs);
+      return [...jobLines(shown, now, io), ...footer];
+    };
     return await withRoom(flags, io, async (room) => {
       const complete = async (jobs: JobView[]) =>
         await room.withFlags(await room.withProgress(jobs));
