@@ -5,6 +5,7 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
+import { type StateLabel, stateText } from "../client/view/state_label.ts";
 import { formatDuration } from "../base/time.ts";
 import { METER_MS } from "../mesh/ledger/accounting.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
@@ -129,8 +130,8 @@ function jobCell({ job_id, batch }: PastRun): string {
 
 function stateCell(run: PastRun): string {
   const { state, batch, flag_names: flags = [] } = run;
-  const text = batch && isSummary(run) ? `${batch.succeeded}/${batch.runs} done` : state;
-  return flags.length > 0 ? `${text}, flagged` : text;
+  const counted = batch && isSummary(run) ? `${batch.succeeded}/${batch.runs} done` : undefined;
+  return stateText({ state: counted ?? state satisfies StateLabel, isFlagged: flags.length > 0 });
 }
 
 /** Returns whether the record stands for several finished runs of a batch. */

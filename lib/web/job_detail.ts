@@ -4,6 +4,7 @@ import { dirname, relative } from "node:path";
 import { z } from "zod";
 import { isPoseFile } from "../client/study/core/file_names.ts";
 import { missingText } from "../client/view/job_models.ts";
+import { stateLabel } from "../client/view/state_label.ts";
 import { isActive, type JobView, type TaskView } from "../client/view/task_view.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
@@ -119,6 +120,7 @@ function causesOf(row: JobView, { room, nowMs }: DetailInfo): string[] {
     ...failure === undefined ? [] : [failure],
     ...counts?.failed ? [`${counts.failed} of its tasks failed`] : [],
     ...missing === undefined ? [] : [missingText(missing)],
+    ...stateLabel(row) === "download refused" ? [`Its download was refused: ${row.downloadError}`] : [],
     ...trouble === undefined ? [] : [`The last attempt to start it failed: ${trouble}`],
     ...waitsFor.map((id) => `It needs the results of ${id}`),
     ...detail === "away" ? ["The computer that submitted it is offline"] : [],

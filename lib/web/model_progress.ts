@@ -10,14 +10,14 @@ import { jobOfRunId } from "../protocol/job/run.ts";
 import { givenName } from "../protocol/job/shared_name.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
 import { cleanText } from "../text/terminal_text.ts";
-import type { PageJobModel } from "./page/model.ts";
+import type { PageJob, PageJobModel } from "./page/model.ts";
 import { type ShownJob, type ShownRoom, summaryOf } from "./shown_job.ts";
 
 /** Models of one task that are shown. A worker may report any number. */
 const MODELS_MAX = 16;
 
 /** The displayed state and worker of a task. */
-export type TaskLabels = Pick<PageJobModel, "state" | "worker">;
+export type TaskLabels = Pick<PageJob, "state" | "worker">;
 
 /** Returns whether a task trains. The kind of other people's tasks and of old jobs is unknown. */
 export function isTraining(task: JobView, room: ShownRoom): boolean {
@@ -86,7 +86,7 @@ function stateOf(
   number: number,
   { state }: JobView,
   latest: ProgressSummary | undefined,
-): string | undefined {
+): PageJobModel["state"] | undefined {
   const current = latest?.model ?? 1;
   const isPredicting = state === "running" &&
     !["loading", "training", "evaluating", undefined].includes(latest?.current?.phase);
@@ -108,10 +108,10 @@ export function pagePhase(progress: PhaseProgress): Pick<PageJobModel, "progress
 function epochProgress(
   summary: ProgressSummary | undefined,
   max: number | undefined,
-  state: string,
+  state: PageJobModel["state"],
 ): Pick<PageJobModel, "progress" | "share"> {
   const epoch = summary?.curve.at(-1)?.epoch ?? 0;
-  const isKnown = summary !== undefined || state === "queued";
+  const isKnown = summary !== undefined || state === "queued" || state === "away";
   if (!isKnown || (epoch === 0 && max === undefined)) return { progress: "", share: null };
   return {
     progress: `Epoch ${epoch}${max === undefined ? "" : ` of ${max}`}` +

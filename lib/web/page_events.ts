@@ -14,12 +14,6 @@ import type { ShownRoom } from "./shown_job.ts";
 const EVENTS_MAX = 200;
 /** Identical texts within this time are one event that several workers saw. */
 const SAME_EVENT_MS = 10 * SECOND_MS;
-const ENDINGS = {
-  done: "finished",
-  failed: "failed",
-  cancelled: "was cancelled",
-  lost: "was lost",
-};
 
 /** Merging takes a while, and a timeline seldom changes. */
 const merged = new WeakMap<ShownRoom["timeline"], readonly MergedEntry[]>();
@@ -121,6 +115,6 @@ function eventsOf(run: RunRecord, { titles }: ShownRoom, nameOf: NameOf): PageEv
     id: `${id} end`,
     atMs: atMs + tookMs,
     kind: state === "failed" || state === "lost" ? "trouble" : "job",
-    text: `${name} ${ENDINGS[state]} after ${formatDuration(tookMs)}`,
+    text: `${name} ended after ${formatDuration(tookMs)}: ${state}`,
   }];
 }

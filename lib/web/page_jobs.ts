@@ -2,13 +2,8 @@
 
 import { withProgress } from "../client/view/active_runs.ts";
 import { leftText } from "../client/view/phase_text.ts";
-import {
-  countsText,
-  isActive,
-  type JobView,
-  type StateLabel,
-  stateLabel,
-} from "../client/view/task_view.ts";
+import { type StateFacts, stateLabel } from "../client/view/state_label.ts";
+import { countsText, isActive, type JobView } from "../client/view/task_view.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import { share } from "../text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";
@@ -29,18 +24,6 @@ import { type ShownJob, type ShownRoom, summaryOf } from "./shown_job.ts";
 const JOBS_MAX = 1_000;
 /** Finished jobs have a curve only while fewer jobs than this come before them. */
 const CURVES_MAX = 6;
-
-const STATES: Readonly<Record<StateLabel, string>> = {
-  waiting: "queued",
-  away: "queued",
-  reserved: "starting",
-  running: "running",
-  done: "done",
-  failed: "failed",
-  lost: "lost",
-  cancelled: "cancelled",
-  ended: "no contact",
-};
 
 type Progress = Pick<PageJob, "progress" | "share">;
 
@@ -72,13 +55,13 @@ export function pageJobsOf(
   limit = JOBS_MAX,
 ): PageJob[] {
   const views = new Map(room.list.workers.map((view) => [view.peer_id, view]));
-  const labelsOf = (task: JobView): TaskLabels => {
+  const labelsOf = (task: StateFacts & Pick<JobView, "worker">): TaskLabels => {
     const { worker, state } = task;
     // The monitor has a link to every worker, so it is the first to notice a dead one.
     const isCutOff = state === "running" && worker && views.get(worker)?.alive === false;
     return {
       worker: worker === undefined ? "" : nameOf(worker),
-      state: isCutOff ? "no contact" : STATES[stateLabel(task)],
+      state: isCutOff ? "unknown" : stateLabel(task),
     };
   };
   const rowOf = (shown: ShownJob): PageJob => {
@@ -86,7 +69,12 @@ export function pageJobsOf(
     const { jobId, worker, state, counts } = job;
     const { runName, progress } = withProgress(job, (task) => summaryOf(task, room));
     const view = worker && views.get(worker);
-    const models = modelProgressOf(shown, room, labelsOf);
+    // A model that was trained is done, even if its job lacks another one.
+    const models = modelProgressOf(
+      shown,
+      room,
+      ({ worker, state, detail }) => labelsOf({ worker, state, detail }),
+    );
     const labels = labelsOf(job);
     return {
       id: worker === undefined || counts !== undefined ? jobId : `${jobId} on ${worker}`,
@@ -95,12 +83,10 @@ export function pageJobsOf(
       model: cleanText(job.model ?? ""),
       kind: cleanText(job.kind ?? ""),
       ...shown.step && { step: shown.step },
-      owner: cleanText(job.person ?? "you"),
+      owner: cleanText(job.person ?? "-"),
       ...labels,
       running: counts?.running ?? Number(labels.state === "running"),
-      waiting: counts?.queued ?? Number(labels.state === "queued" || labels.state === "starting"),
-      ...job.isPartial && state === "succeeded" && { state: "partial" },
-      ...job.missing && state === "succeeded" && { state: "incomplete" },
+      queued: counts?.queued ?? Number(state === "queued"),
       isFlagged: job.flags !== undefined && job.flags.length > 0,
       isActive: isActive(job),
       endedAtMs: job.endedAtMs ?? null,

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { DAY_MS } from "../../lib/base/time.ts";
 import { whyAnswer } from "../../lib/client/tasks/job_explanation.ts";
-import { type JobView, stateLabel } from "../../lib/client/view/task_view.ts";
+import { stateLabel } from "../../lib/client/view/state_label.ts";
+import type { JobView } from "../../lib/client/view/task_view.ts";
 import { jobLines } from "../../lib/cli/view/job_table.ts";
 import { waitingText } from "../../lib/cli/view/queue_text.ts";
 import { whyLines } from "../../lib/cli/view/why_text.ts";
@@ -147,13 +148,13 @@ Deno.test("the job list includes queued jobs with their positions", () => {
     jobs.map((job) => [job.jobId, stateLabel(job), job.position, job.isOurs]),
     [
       [jobOf("a"), "reserved", undefined, false],
-      [jobOf("b"), "waiting", 2, true],
+      [jobOf("b"), "queued", 2, true],
       [jobOf("away"), "away", undefined, false],
     ],
   );
   const lines = jobLines(jobs, 0, { columns: 120, isColored: false });
   assert.deepEqual(lines.filter((line) => / is queued: /.test(line)), [
-    `${jobOf("b")} is queued: 2nd of 2 in line; w1 is reserved for ${jobOf("a")} from laptop`,
+    `${jobOf("b")} is queued: 2nd of 2 in line; w1 is reserved for ${jobOf("a")} from @laptop`,
   ]);
 });
 

@@ -4,7 +4,7 @@ import { deepEqual, equal, fail, match, throws } from "node:assert/strict";
 import { join, resolve } from "node:path";
 import { followedRuns, placesToAsk } from "../../lib/client/compat/old_jobs.ts";
 import type { FollowedLocalTask } from "../../lib/client/local/local_tasks.ts";
-import { stateLabel } from "../../lib/client/view/task_view.ts";
+import { stateLabel } from "../../lib/client/view/state_label.ts";
 import { isJobId, isPeerId, isRoomId } from "../../lib/base/id.ts";
 import type { LogLevel } from "../../lib/base/log.ts";
 import { DAY_MS, instant } from "../../lib/base/time.ts";

@@ -64,7 +64,7 @@ Deno.test("a batch is one job with its task counts, and a kept job shows its pla
     ["running", "2/8 done, 2 running, 3 queued, 1 failed", 0.25],
     ["queued", "Number 2 in the queue", null],
   ]);
-  deepEqual(jobs.map(({ running, waiting }) => [running, waiting]), [[2, 3], [0, 1]]);
+  deepEqual(jobs.map(({ running, queued }) => [running, queued]), [[2, 3], [0, 1]]);
 });
 
 Deno.test("a running video is named by its path everywhere, and its job by its study and model", () => {
@@ -105,7 +105,7 @@ Deno.test("only online workers with a GPU count as GPUs, as in `status`", () => 
 
 Deno.test("a dead worker has no links and no crown, and its job is not called running", () => {
   const { links, jobs, workers } = pageWithFirst({ alive: false });
-  deepEqual([links.length, workers[0]?.isAdmin, jobs[0]?.state], [1, false, "no contact"]);
+  deepEqual([links.length, workers[0]?.isAdmin, jobs[0]?.state], [1, false, "unknown"]);
 });
 
 Deno.test("an idle GPU is called free only if anybody could have it", () => {
@@ -187,5 +187,5 @@ Deno.test("a run ends in the timeline after its work on the CPU, and not when it
   const times = { started_at_ms: 1_000, duration_ms: 1, written_at_ms: 19_000 };
   const runs = ROOM.runs.slice(0, 1).map((run) => ({ ...run, ...times, state: "done" as const }));
   const [end] = pageWith({ timeline: [], runs }).events;
-  deepEqual([end?.atMs, end?.text.split(" finished ")[1]], [19_000, "after 18s"]);
+  deepEqual([end?.atMs, end?.text.split(" ended ")[1]], [19_000, "after 18s: done"]);
 });

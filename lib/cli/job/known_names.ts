@@ -3,7 +3,7 @@
 import { jobsFolderIn } from "../../client/jobs_folder.ts";
 import { LocalJobs } from "../../client/local_jobs.ts";
 import type { NamedJob } from "../../client/tasks/job_lookup.ts";
-import { stateLabel } from "../../client/view/task_view.ts";
+import { stateLabel } from "../../client/view/state_label.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { discoverWorkers } from "../../remote/room/discovery.ts";

@@ -3,27 +3,26 @@
 import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
 import { type GpuRow, isGpu, type RoomGpus } from "../../client/view/room_gpus.ts";
-import { ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
+import { personOf } from "../../protocol/member/person.ts";
 import { count, formatMemory } from "../../text/amount.ts";
 import type { Column } from "./table.ts";
 
-/** How a view names peers. */
-export interface GpuTableNames {
-  /** Peer IDs are not shown, because they end in a long key digest. */
-  readonly worker: (peerId: PeerId) => string;
-  /** Defaults to the name of the client's computer. */
-  readonly client?: (peerId: PeerId) => string;
-}
-
-/** Returns the columns. A view's own can be dropped in between, at 4 to 6, 8 or 10. */
-export function gpuColumns(rows: readonly GpuRow[], names: GpuTableNames): Column<GpuRow>[] {
+/**
+ * Returns the columns. A view's own can be dropped in between, at 4 to 6, 8 or 10.
+ *
+ * @param nameOf Peer IDs are not shown, because they end in a long key digest.
+ */
+export function gpuColumns(
+  rows: readonly GpuRow[],
+  nameOf: (worker: PeerId) => string,
+): Column<GpuRow>[] {
   const whileUsed: Column<GpuRow>[] = [
-    { head: "USED BY", droppedAt: 1, widthMin: 21, cell: (row) => usersText(row, names) },
+    { head: "USED BY", droppedAt: 1, widthMin: 21, cell: usersText },
     { head: "TIME LEFT", droppedAt: 3, align: "right", cell: timeLeftText },
     { head: "JOB", droppedAt: 7, cell: ({ job }) => job?.job_id ?? "-" },
   ];
   return [
-    { head: "WORKER", droppedAt: 0, cell: ({ worker }) => names.worker(worker.peer_id) },
+    { head: "WORKER", droppedAt: 0, cell: ({ worker }) => nameOf(worker.peer_id) },
     { head: "GPU", droppedAt: 0, cell: ({ device }) => device === "pool" ? "-" : String(device) },
     { head: "MODEL", droppedAt: 9, cell: ({ model }) => model ?? "-" },
     { head: "MEMORY", droppedAt: 2, align: "right", cell: memoryText },
@@ -53,10 +52,10 @@ function memoryText({ totalMb, usedMb }: GpuRow): string {
   return `${Number((usedMb / unitMb).toFixed(1))}/${formatMemory(totalMb)}`;
 }
 
-function usersText({ job, holder, others }: GpuRow, { client }: GpuTableNames): string {
-  const owner = job && shownOwner(ownerName(job, client));
+function usersText({ job, holder, others }: GpuRow): string {
+  const person = job && personOf(job);
   const hold = job && holder && `held by ${holder}`;
-  return [owner ?? holder, hold, others].filter((user) => user !== undefined).join(", ") || "-";
+  return [person ?? holder, hold, others].filter((user) => user !== undefined).join(", ") || "-";
 }
 
 function timeLeftText({ leftMs }: GpuRow): string {

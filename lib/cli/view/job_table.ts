@@ -3,11 +3,12 @@
 import { missingText } from "../../client/view/job_models.ts";
 import type { JobRow } from "../../client/view/job_row.ts";
 import { phaseJson, shortPhaseText } from "../../client/view/phase_text.ts";
-import { countsText, shownState, stateLabel } from "../../client/view/task_view.ts";
+import { jsonStanding, stateLabel, stateText } from "../../client/view/state_label.ts";
+import { countsText } from "../../client/view/task_view.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { count } from "../../text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
-import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";
+import { namesAmong } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText } from "../../text/terminal_text.ts";
 import { missingJson } from "./job_report.ts";
 import { waitingText, waitReasonJson } from "./queue_text.ts";
@@ -18,7 +19,7 @@ export function jobJson(job: JobRow, now: number): Readonly<Record<string, unkno
   const { jobId, worker, position, isOurs, owner, runName, epochs, queueStatus } = job;
   return {
     job_id: jobId,
-    standing: stateLabel(job),
+    standing: jsonStanding(job),
     worker: worker ?? null,
     position: position ?? null,
     ours: isOurs,
@@ -73,7 +74,7 @@ export function jobLines(
     jobs.some(cell) ? [{ head, droppedAt, cell: (job: JobRow) => cell(job) || "-" }] : [];
   const columns: readonly Column<JobRow>[] = [
     { head: noun.toUpperCase(), droppedAt: 0, cell: ({ jobId }) => jobOfRunId(jobId) },
-    { head: "STATE", droppedAt: 0, cell: stateText },
+    { head: "STATE", droppedAt: 0, cell: stateCell },
     ...ifUsed("PROGRESS", 1, ({ progress }) => progress && shortPhaseText(progress)),
     ...ifUsed("TASKS", 2, tasksText),
     {
@@ -96,8 +97,7 @@ export function jobLines(
     {
       head: "OWNER",
       droppedAt: jobs.every(({ isOurs }) => isOurs) ? 10 : 4,
-      cell: ({ isOurs, isFromElsewhere, owner }) =>
-        isOurs && !isFromElsewhere ? "you" : shownOwner(owner ?? "-"),
+      cell: ({ person }) => person ?? "-",
     },
   ];
   // Reasons are sentences, so they go below the table where they are not truncated.
@@ -116,7 +116,7 @@ function reasonLines(job: JobRow, now: number, noun: "job" | "task"): string[] {
   const { queueStatus, waitsFor, missing, trouble } = job;
   const jobId = jobOfRunId(job.jobId);
   if (missing !== undefined) return [cleanText(`${jobId}: ${missingText(missing)}`)];
-  if (stateLabel(job) !== "waiting" || queueStatus === undefined) return [];
+  if (stateLabel(job) !== "queued" || queueStatus === undefined) return [];
   if (queueStatus.position === undefined && noun === "task") return [];
   // A worker that has just refused the job, as for a full disk, still shows as free in the room.
   const waitReasons = queueStatus.waitReasons.filter(({ kind }) =>
@@ -151,13 +151,11 @@ function tasksText({ counts, flaggedTasks }: JobRow): string | undefined {
   return counts && countsText(counts, ["failed"]) + flagged;
 }
 
-function stateText(job: JobRow): string {
-  const standing = shownState(job);
-  const { position, missing, flags = [] } = job;
-  if (job.downloadError !== undefined && job.state === "succeeded") return "download refused";
-  if (flags.length > 0 && job.state === "succeeded") return `${standing}, flagged`;
-  if (missing !== undefined && job.state === "succeeded") return "incomplete";
-  return position === undefined ? standing : `${standing} (${position})`;
+function stateCell(job: JobRow): string {
+  const { position, flags = [] } = job;
+  const isFlagged = flags.length > 0 && job.state === "succeeded";
+  const text = stateText({ state: stateLabel(job), isFlagged });
+  return position === undefined ? text : `${text} (${position})`;
 }
 
 function formatAge(ageMs: number | undefined): string {

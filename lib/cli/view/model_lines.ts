@@ -1,6 +1,6 @@
 /** Shows each model of a pair or sweep with its own worker, total and curve. */
 
-import { stateLabel } from "../../client/view/task_view.ts";
+import { stateLabel } from "../../client/view/state_label.ts";
 import type { Instant } from "../../base/time.ts";
 import { bar, count, formatLoss } from "../../text/amount.ts";
 import type { ModelProgress } from "../../remote/run/event.ts";

@@ -4,14 +4,8 @@ import type { Explanation, TaskFailure, WhyAnswer } from "../../client/tasks/job
 import { missingText } from "../../client/view/job_models.ts";
 import { RESUME_ADVICE } from "../../client/view/partial_results.ts";
 import { phaseJson, phaseText } from "../../client/view/phase_text.ts";
-import {
-  countsText,
-  isActive,
-  type JobView,
-  shownState,
-  stateLabel,
-  type TaskView,
-} from "../../client/view/task_view.ts";
+import { stateLabel } from "../../client/view/state_label.ts";
+import { countsText, isActive, type JobView, type TaskView } from "../../client/view/task_view.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { count } from "../../text/amount.ts";
 import type { NextStep } from "../../keeper/core/next_step.ts";
@@ -35,6 +29,7 @@ export function whyLines(explanation: Explanation, nowMs = Date.now()): string[]
   if (tasks !== undefined) lines.push(`  Tasks: ${countsText(tasks)}`, ...taskLines(job));
   if (waitsFor !== undefined) lines.push(`  It needs the results of ${waitsFor.join(", ")}`);
   if (missing !== undefined) lines.push(`  ${missingText(missing)}`);
+  if (job.downloadError) lines.push(`  Its download was refused: ${job.downloadError}`);
   if (job.isPartial) lines.push(`  It was stopped early. ${RESUME_ADVICE}`);
   lines.push(...setbackLines(job));
   if (trouble !== undefined) lines.push(`  The last attempt to start it failed: ${trouble}`);
@@ -104,7 +99,7 @@ function taskReason(task: TaskView, { tasks }: JobView): string {
   const on = worker === undefined ? "" : ` on ${workerName(worker)}`;
   if (detail === "reserved") return `uploading its inputs${on.replace("on", "to")}`;
   if (task.progress) return `${stateLabel(task)}${on}, ${phaseText(task.progress)}`;
-  if (state !== "queued") return `${shownState(task)}${on}`;
+  if (state !== "queued") return `${stateLabel(task)}${on}`;
   if (waitsFor !== undefined) {
     const isOwn = (id: JobId) => parentJobId(id) === parentJobId(task.jobId);
     const names = waitsFor.map((id) =>
@@ -139,11 +134,7 @@ function placeLines({ jobId, answer, job, tasksAhead }: Explanation): string[] {
     case "remembered":
       return job.state === "unknown" && job.keepers?.length
         ? [`${jobId} was running${on(answer.worker)}, which has not reported how it ended`]
-        : [
-          `${jobId} has ended${on(answer.worker)} (${
-            job.missing && job.state === "succeeded" ? "incomplete" : shownState(job)
-          })`,
-        ];
+        : [`${jobId} has ended${on(answer.worker)} (${stateLabel(job)})`];
     case "waiting":
       if (job.waitsFor !== undefined && answer.isPresent && job.position === undefined) {
         return [`${jobId} is waiting for other tasks`];

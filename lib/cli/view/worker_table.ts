@@ -62,7 +62,7 @@ export function workerLines(
   const admins = list.workers.filter(({ is_admin }) => showsAdmin && is_admin);
   const worker = (id: PeerId) =>
     nameOf(id) + (admins.some(({ peer_id }) => peer_id === id) ? " *" : "");
-  const columns = [...gpuColumns(gpus.rows, { worker }), ...versionColumn(list.workers, 8), SEEN];
+  const columns = [...gpuColumns(gpus.rows, worker), ...versionColumn(list.workers, 8), SEEN];
   return [...tableLines(gpus.rows, columns, screen), "", ...footer];
 }
 

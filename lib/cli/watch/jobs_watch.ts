@@ -6,7 +6,8 @@
 import { stripVTControlCharacters } from "node:util";
 import type { Room } from "../../api/room.ts";
 import type { JobQuery } from "../../client/tasks/job_listing.ts";
-import { type JobView, stateLabel } from "../../client/view/task_view.ts";
+import { stateLabel } from "../../client/view/state_label.ts";
+import type { JobView } from "../../client/view/task_view.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { cleanText, wrapText } from "../../text/terminal_text.ts";

@@ -8,10 +8,10 @@ import { type GpuRow, type RoomGpus, roomGpus } from "../../client/view/room_gpu
 import { count, formatBytes, formatLoss, formatMemory } from "../../text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import type { LinkRates } from "../../remote/room/link_rates.ts";
-import { clientName, namesAmong, ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
+import { personOf } from "../../protocol/member/person.ts";
+import { clientName, namesAmong } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint } from "../../text/terminal_text.ts";
 import { ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
-import { jobsOf } from "../../protocol/worker/slots.ts";
 import { freeGpusText, gpuColumns, withValues } from "../view/gpu_table.ts";
 import { linkPathText } from "../view/link_text.ts";
 import { versionColumn } from "../view/room_version.ts";
@@ -81,7 +81,7 @@ function stateLines(view: TopView, gpus: RoomGpus): string[] {
   const state = [
     count(workers.length, "worker"),
     freeGpusText(gpus),
-    `${waiting.length} waiting`,
+    `${waiting.length} queued`,
     `reported by ${nameOf(watched)}`,
   ];
   const isWatching = trouble === undefined;
@@ -100,13 +100,9 @@ function stateLines(view: TopView, gpus: RoomGpus): string[] {
 }
 
 /** Names workers by their own names, and clients by their computers. */
-function namesIn({ list, links }: TopView): NameOf {
-  const { workers, waiting = [] } = list;
-  const owners = workers.flatMap(jobsOf).map(({ client_id }) => client_id);
-  const ends = links.flatMap(({ from, to }) => [from, to]);
+function namesIn({ list: { workers }, links }: TopView): NameOf {
   const ids = new Set(workers.map(({ peer_id }) => peer_id));
-  const clients = [...owners, ...waiting.map((one) => ownerOf(one).client_id), ...ends]
-    .filter((peerId) => !ids.has(peerId));
+  const clients = links.flatMap(({ from, to }) => [from, to]).filter((peerId) => !ids.has(peerId));
   const worker = namesAmong(workers);
   const client = namesAmong(clients, clientName);
   return (peerId) => ids.has(peerId) ? worker(peerId) : client(peerId);
@@ -141,7 +137,7 @@ function workerColumns(
   const jobOf = ({ job }: GpuRow): TopProgress | undefined =>
     job && (reported.get(job.job_id) ?? progress.get(job.job_id));
   return [
-    ...gpuColumns(rows, { worker: nameOf, client: nameOf }),
+    ...gpuColumns(rows, nameOf),
     ...versionColumn(list.workers, 8),
     ...withValues(rows, [
       {
@@ -181,10 +177,10 @@ function queueRows(waiting: readonly Waiting[]): readonly QueueRow[] {
 
 function queueColumns(nameOf: NameOf): readonly Column<QueueRow>[] {
   return [
-    { head: "WAITING", droppedAt: 0, cell: ({ job_id }) => job_id },
+    { head: "QUEUED", droppedAt: 0, cell: ({ job_id }) => job_id },
     { head: "PLACE", droppedAt: 0, align: "right", cell: ({ place }) => place },
     { head: "NEEDS", droppedAt: 1, cell: (row) => needsText(row, nameOf) },
-    { head: "OWNER", droppedAt: 2, cell: (row) => shownOwner(ownerName(ownerOf(row), nameOf)) },
+    { head: "OWNER", droppedAt: 2, cell: (row) => personOf(ownerOf(row)) },
   ];
 }
 

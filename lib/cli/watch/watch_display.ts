@@ -4,7 +4,7 @@ import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
 import type { RoomChange } from "../../remote/room/room_change.ts";
 import type { WatchEvent } from "../../remote/room/room_watch.ts";
-import { ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
+import { personOf } from "../../protocol/member/person.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
@@ -161,7 +161,7 @@ function differenceOf(before: WorkerView, after: WorkerView): string {
 }
 
 function jobText(job: CurrentJob | null): string {
-  return job === null ? "" : ` (${job.job_id} from ${shownOwner(ownerName(job))})`;
+  return job === null ? "" : ` (${job.job_id} from ${personOf(job)})`;
 }
 
 /** The local time as `12:03:04`. */

@@ -14,13 +14,8 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import {
-  isActive,
-  type JobView,
-  type StateLabel,
-  stateLabel,
-  type TaskView,
-} from "../view/task_view.ts";
+import { jsonStanding } from "../view/state_label.ts";
+import { isActive, type JobView, type TaskView } from "../view/task_view.ts";
 import { isJobOf, subscribedJobs, viewWithId } from "./job_listing.ts";
 import { jobLog } from "./job_log.ts";
 import { subscribeToJobs } from "./job_tasks.ts";
@@ -35,11 +30,7 @@ const FAILURES_MAX = 3;
 export type WhyAnswer =
   | { readonly type: "waiting"; readonly isPresent: boolean; readonly queueStatus: QueueStatus }
   | { readonly type: "reserved" | "running"; readonly worker: PeerId | undefined }
-  | {
-    readonly type: "remembered";
-    readonly worker: PeerId | undefined;
-    readonly standing: StateLabel;
-  };
+  | { readonly type: "remembered"; readonly worker: PeerId | undefined; readonly standing: string };
 
 /** Why one task has failed. */
 export interface TaskFailure {
@@ -97,7 +88,7 @@ export async function explainJob(context: JobContext, id: JobId): Promise<Explan
  */
 export function whyAnswer(list: WorkerList, jobId: JobId, job: TaskView): WhyAnswer {
   const { worker, queueStatus } = job;
-  const standing = stateLabel(job);
+  const standing = jsonStanding(job);
   if (!isActive(job)) return { type: "remembered", worker, standing };
   const request = waitingJob(list, jobId);
   if (request !== undefined) {

@@ -9,7 +9,8 @@ import { decodeNames } from "../../text/name_encoding.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import { recordedStatus } from "../local/core/local_state.ts";
 import type { LocalStore } from "../local/local_store.ts";
-import { type JobView, type StateLabel, stateLabel, type TaskView } from "../view/task_view.ts";
+import { type StateLabel, stateLabel } from "../view/state_label.ts";
+import type { JobView, TaskView } from "../view/task_view.ts";
 
 /** Candidates that an error lists. */
 const LISTED_MAX = 5;
@@ -18,7 +19,7 @@ const BARE_PREFIX_MIN = 3;
 /** The length of a generated job ID. Task and run IDs are longer. */
 const ID_LENGTH = "job-".length + 12;
 
-const ACTIVE: readonly string[] = ["running", "reserved", "waiting", "away"];
+const ACTIVE: readonly NamedJob["standing"][] = ["running", "reserved", "queued", "away"];
 
 /** A candidate for a lookup. */
 export interface NamedJob

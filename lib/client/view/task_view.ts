@@ -9,9 +9,8 @@ import type { PhaseProgress } from "../../protocol/job/progress.ts";
 import type { PartRole } from "../../protocol/job/run.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import { jobAccess, type JobParty } from "../../protocol/member/job_access.ts";
-import { personOf } from "../../protocol/member/person.ts";
+import { ownerName, personOf } from "../../protocol/member/person.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
-import { ownerName } from "../../protocol/name/peer_name.ts";
 import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import type { JobModel, MissingModels } from "./job_models.ts";
 
@@ -52,9 +51,9 @@ export interface TaskView {
   readonly isSupervised?: true;
   /** Set if another computer submitted it. */
   readonly isFromElsewhere?: true;
-  /** Its owner's name. Absent if only this computer remembers the job. */
+  /** The person and computer that submitted it, for JSON. Absent if only this computer remembers the job. */
   readonly owner: string | undefined;
-  /** The person that its GPU time is counted for. */
+  /** The person that it is listed under, and that its GPU time is counted for. */
   readonly person?: string;
   readonly runName: string | undefined;
   /** The name that people see in place of `runName`: a video's path, or a batch's folder. */
@@ -119,30 +118,6 @@ export interface JobView extends TaskView {
   readonly models?: readonly JobModel[];
   /** Set if it has finished without some of its models. */
   readonly missing?: MissingModels | undefined;
-}
-
-const STATE_LABELS = {
-  queued: "waiting",
-  running: "running",
-  succeeded: "done",
-  failed: "failed",
-  cancelled: "cancelled",
-  unknown: "ended",
-} as const satisfies Record<ViewState, string>;
-
-/** The word for a state in tables and in the `standing` key of JSON. */
-export type StateLabel = typeof STATE_LABELS[ViewState] | NonNullable<TaskView["detail"]>;
-
-/** Returns the word for a task's state. */
-export function stateLabel({ state, detail }: Pick<TaskView, "state" | "detail">): StateLabel {
-  return detail ?? STATE_LABELS[state];
-}
-
-/** Returns the word that people see, which tells a partial result from a whole one. */
-export function shownState(
-  task: Pick<TaskView, "state"> & { [Key in "detail" | "isPartial"]?: TaskView[Key] | undefined },
-): StateLabel | "partial" {
-  return task.isPartial && task.state === "succeeded" ? "partial" : stateLabel(task);
 }
 
 /** Returns a batch's task counts, such as `3/5 done, 2 failed`. */

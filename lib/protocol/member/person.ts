@@ -1,4 +1,4 @@
-/** Defines who counts as one person for fair sharing of GPU time. */
+/** Defines who counts as one person, and the name under which every list shows them. */
 
 import { z } from "zod";
 import { clientName, type JobClient } from "../name/peer_name.ts";
@@ -15,4 +15,14 @@ export const personSchema = z.string().min(1).max(65);
  */
 export function personOf({ client_id, pass }: JobClient): string {
   return pass === undefined || pass.name === EVERYONE ? `@${clientName(client_id)}` : pass.name;
+}
+
+/**
+ * Names the computer that a client runs on too, for a worker's log and the `owner` key of JSON:
+ * `ann@laptop` from the invite and the machine, or the machine alone for the owner's invite. Machine
+ * names cannot contain `@`, so they cannot impersonate an invite.
+ */
+export function ownerName({ client_id, pass }: JobClient): string {
+  const machine = clientName(client_id);
+  return pass === undefined ? machine : `${pass.name}@${machine}`;
 }

@@ -70,24 +70,6 @@ export interface JobClient {
 }
 
 /**
- * Returns a submitter's display name: `ann@laptop` from the invite and the machine, or the machine
- * alone for the owner's invite. Machine names cannot contain `@`, so they cannot impersonate an
- * invite.
- */
-export function ownerName(
-  { client_id, pass }: JobClient,
-  machineOf: (peerId: PeerId) => string = clientName,
-): string {
-  const machine = machineOf(client_id);
-  return pass === undefined ? machine : `${pass.name}@${machine}`;
-}
-
-/** Shortens `everyone@laptop` to `@laptop`, the name under which its usage is counted. */
-export function shownOwner(name: string): string {
-  return name.replace(/^everyone@/, "@");
-}
-
-/**
  * Returns a function that names each of `peers`. If peers with different keys share a name, it
  * appends enough of the binding to distinguish them.
  *

@@ -2,7 +2,8 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { freeAtMsOf } from "../../protocol/worker/free_time.ts";
-import { namesAmong, ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
+import { personOf } from "../../protocol/member/person.ts";
+import { namesAmong } from "../../protocol/name/peer_name.ts";
 import { maintenanceReason, needsOfRequest, unfitReason } from "../../protocol/worker/fitness.ts";
 import { awaitedSlotOf, occupiedReason, reservingWorker } from "../../protocol/worker/gpu_fit.ts";
 import { holdAgainst } from "../../protocol/worker/hold.ts";
@@ -158,7 +159,7 @@ function waitReasonsOf(
       freeAtMs,
     }));
   }
-  const of = job === null ? "another job" : `${job.job_id} from ${shownOwner(ownerName(job))}`;
+  const of = job === null ? "another job" : `${job.job_id} from ${personOf(job)}`;
   switch (status) {
     case "available": {
       const occupied = occupiedReason(slot.metadata.properties, needs);

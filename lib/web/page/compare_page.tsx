@@ -6,7 +6,7 @@ import { type LoadedJob, useJobs } from "./api.ts";
 import { LineChart } from "./line_chart.tsx";
 import { JobLink, Panel, Table } from "./panel.tsx";
 import { PreviewsPanel } from "./previews.tsx";
-import { stateText } from "./quality_text.ts";
+import { stateText } from "../../client/view/state_label.ts";
 import { resultsFolder, type ShownModel, shownModels } from "./shown_models.ts";
 import { metricsTitle, ModelsPanel } from "./training.tsx";
 

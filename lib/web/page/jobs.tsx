@@ -8,7 +8,7 @@ import { COMPARED_MAX } from "./compare_page.tsx";
 import { LossChart } from "./loss_chart.tsx";
 import type { PageJob, PageJobModel, PageModel } from "./model.ts";
 import { Bar, JobLink, JobStateDot, Panel, Table, Time, usePaging } from "./panel.tsx";
-import { stateText } from "./quality_text.ts";
+import { stateText } from "../../client/view/state_label.ts";
 import { colourOf } from "./theme.tsx";
 import { useRemembered } from "./visit.ts";
 
@@ -25,7 +25,8 @@ export function JobsPanel(
   const [chosen, choose] = useRemembered<readonly string[]>("compared jobs", []);
   const [filter, setFilter] = useRemembered("job filter", "");
   const found = jobs.filter((job) => searchedText(job).includes(filter.trim().toLowerCase()));
-  const hasCard = (job: PageJob) => (job.isActive && job.state !== "queued") || hasCurve(job);
+  const hasCard = (job: PageJob) => 
+    (job.isActive && job.state !== "queued" && job.state !== "away") || hasCurve(job);
   const [cards, moreCards] = usePaging(found.filter(hasCard), 12, "job cards");
   const [rows, moreRows] = usePaging(byStudy(found.filter((job) => !hasCard(job))), 20, "job rows");
   const tools = (

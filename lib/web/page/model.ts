@@ -3,6 +3,8 @@
  * milliseconds.
  */
 
+import type { StateLabel } from "../../client/view/state_label.ts";
+
 /** What a GPU is doing. `paused` takes no jobs for now; `down` has failed or does not respond. */
 export type PageGpuState = "free" | "reserved" | "busy" | "paused" | "down";
 
@@ -61,7 +63,7 @@ export interface PageJobModel {
   /** Its type, or its setting in a sweep. The only model of a job may have no name. */
   readonly name: string;
   /** A job state, or `not trained` if its task ended before reaching it. */
-  readonly state: string;
+  readonly state: StateLabel | "not trained";
   readonly worker: string;
   readonly failure: string;
   /** Such as `Epoch 12 of 50`. */
@@ -87,13 +89,12 @@ export interface PageJob {
   readonly owner: string;
   /** Empty if it has none, or several. */
   readonly worker: string;
-  /** `queued`, `starting`, `running`, `no contact`, or how it ended. */
-  readonly state: string;
+  readonly state: StateLabel;
   /** Whether any of its videos is known to have a quality flag. */
   readonly isFlagged: boolean;
-  /** How many of its videos or models run, and how many wait. Any other job counts as one. */
+  /** How many of its videos or models run, and how many are queued. Any other job counts as one. */
   readonly running: number;
-  readonly waiting: number;
+  readonly queued: number;
   /** Whether it is queued or running. */
   readonly isActive: boolean;
   readonly endedAtMs: number | null;

@@ -3,8 +3,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import { WORD_LENGTH_MAX, wrappablePieces } from "./line_breaks.ts";
-import type { PageJob } from "./model.ts";
-import { stateText } from "./quality_text.ts";
+import { stateText } from "../../client/view/state_label.ts";
 import { recall, remember } from "./visit.ts";
 
 interface PanelProps {
@@ -94,7 +93,7 @@ export function wrappable(content: ComponentChildren): ComponentChildren {
 
 /** A job's state after a dot. A flagged job is never green. */
 export function JobStateDot(
-  { job }: { readonly job: Pick<PageJob, "state" | "isFlagged"> },
+  { job }: { readonly job: { readonly state: string; readonly isFlagged: boolean } },
 ): VNode {
   const tone = job.isFlagged && job.state === "done" ? "flagged" : job.state;
   return <span class="dot figure" data-state={tone}>{stateText(job)}</span>;

@@ -2,12 +2,6 @@
 
 import { count, formatShare } from "../../text/amount.ts";
 import type { PageQuality } from "./job_model.ts";
-import type { PageJob } from "./model.ts";
-
-/** Returns a job's state as every list shows it, such as `done, flagged`. */
-export function stateText({ state, isFlagged }: Pick<PageJob, "state" | "isFlagged">): string {
-  return isFlagged ? `${state}, flagged` : state;
-}
 
 /** Follows a number of places with their share of the frames, if that was measured. */
 export function withSwapShare(places: string, swapFrames: number | null): string {

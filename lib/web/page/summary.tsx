@@ -9,7 +9,7 @@ export function Summary({ model }: { readonly model: PageModel }): VNode {
   const figures = [
     total === 0 ? ["GPUs", "none"] : ["GPUs free", free, `of ${total}`],
     ["Running", jobs.reduce((sum, { running }) => sum + running, 0)],
-    ["Waiting", jobs.reduce((sum, { waiting }) => sum + waiting, 0)],
+    ["Queued", jobs.reduce((sum, { queued }) => sum + queued, 0)],
     ["Workers", workers.filter(({ isAlive }) => isAlive).length],
   ];
   return (

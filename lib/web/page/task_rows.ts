@@ -2,7 +2,7 @@
 
 import { count, formatRate, formatShare } from "../../text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
-import { stateText } from "./quality_text.ts";
+import { stateText } from "../../client/view/state_label.ts";
 
 /** One line of the table. */
 export interface TaskRow extends
@@ -10,7 +10,6 @@ export interface TaskRow extends
     PageTask,
     | "jobId"
     | "name"
-    | "state"
     | "failure"
     | "worker"
     | "time"
@@ -18,6 +17,7 @@ export interface TaskRow extends
     | "isActive"
     | "isFlagged"
   > {
+  readonly state: PageTask["state"] | "not measured";
   readonly quality: PageQuality | undefined;
 }
 
@@ -76,7 +76,7 @@ export function taskRows(tasks: readonly PageTask[], table: readonly PageQuality
   const others = [...worst].filter(([id]) => !own.has(id)).map(([jobId, row]) => ({
     jobId,
     name: row.video,
-    state: row.unmeasured === "" ? "done" : "not measured",
+    state: row.unmeasured === "" ? "done" as const : "not measured" as const,
     failure: row.unmeasured,
     worker: "",
     time: "",
@@ -117,6 +117,11 @@ export function qualitySummary(rows: readonly TaskRow[], hasOtherJobs: boolean):
 
 function isMeasured({ unmeasured }: PageQuality): boolean {
   return unmeasured === "";
+}
+
+/** Returns whether a row's video has whole predictions, here or on its worker. */
+export function hasWholePredictions({ state }: TaskRow): boolean {
+  return state === "done" || state === "download refused";
 }
 
 export function proofreadText({ quality }: TaskRow): string {

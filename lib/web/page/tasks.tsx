@@ -7,6 +7,7 @@ import { JobLink, JobStateDot, Panel, Table, usePaging } from "./panel.tsx";
 import { QualityLimits, QualityVerdict } from "./quality.tsx";
 import {
   FIGURES,
+  hasWholePredictions,
   matchingRows,
   proofreadText,
   qualitySummary,
@@ -68,9 +69,9 @@ const COLUMNS: readonly Column[] = [
   ["Time", ({ time }) => time],
   [
     "Details",
-    ({ failure, isActive, progress, state, quality }) =>
-      failure || (isActive && progress) ||
-      (state === "done" && quality && <QualityVerdict key="verdict" row={quality} />),
+    (row) =>
+      row.failure || (row.isActive && row.progress) ||
+      (hasWholePredictions(row) && row.quality && <QualityVerdict key="verdict" row={row.quality} />),
   ],
 ];
 const NUMERIC = [...FIGURES.map(([head]) => head), "Time"];
@@ -82,7 +83,7 @@ export function TasksPanel({ isBatch, tasks, quality }: TasksProps): VNode {
   const all = taskRows(tasks, quality);
   const found = sortedRows(matchingRows(all, search), order);
   const [shown, more] = usePaging(found, 25, "task rows");
-  const playable = found.flatMap((row) => row.state === "done" && row.quality?.taskId || []);
+  const playable = found.flatMap((row) => hasWholePredictions(row) && row.quality?.taskId || []);
   useLayoutEffect(() => rememberOrder(playable), [playable.join()]);
   const columns = COLUMNS.filter(([, cell]) => all.some(cell));
   const [named] =

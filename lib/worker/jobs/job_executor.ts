@@ -22,7 +22,7 @@ import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { type EndRequest, jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { ownerName } from "../../protocol/name/peer_name.ts";
+import { ownerName } from "../../protocol/member/person.ts";
 import { ownerRefusal } from "../../protocol/worker/own_jobs.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { frameCacheBytes } from "../../sleap/runner/frame_cache.ts";

@@ -3,7 +3,7 @@
 import type { JobId } from "../../base/id.ts";
 import { formatDuration, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import type { JobOwner } from "../../files/core/job_record.ts";
-import { ownerName } from "../../protocol/name/peer_name.ts";
+import { ownerName } from "../../protocol/member/person.ts";
 
 /** Every handover may take this long. With `JOB_END_MS`, it fits into Slurm's 30 s before SIGKILL. */
 const HANDOVER_MS = 15 * SECOND_MS;

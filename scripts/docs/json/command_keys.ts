@@ -12,7 +12,8 @@ import { MISSING_MODEL_KEYS } from "./result_keys.ts";
 const JOB_KEYS = {
   standing: [
     "text",
-    "Its [state as `jobs` shows it](jobs.md#job-states), such as `waiting` or `done`",
+    "`waiting`, `away`, `reserved`, `running`, `done`, `failed`, `lost`, `cancelled` or `ended`. " +
+    "These are its [states](jobs.md#job-states), with `waiting` for `queued` and `ended` for `unknown`.",
   ],
   expires_at_ms: ["number or null", "Always null, because results do not expire"],
 } as const satisfies Keys;
@@ -50,7 +51,7 @@ export const COMMAND_OUTPUT = {
       position: ["number or null", "Its place in the queue, from 1"],
       workers: ["list", "While it is queued, each worker's [reason](#wait-reason)"],
       ours: ["boolean", "It belongs to you."],
-      owner: ["text or null", "Its owner's name. Null if only this computer remembers the job."],
+      owner: ["text or null", "Its invite and computer, as in `ann@laptop`. Null if only this computer remembers the job."],
       run_name: ["text or null", "Its run name"],
       since_ms: ["number or null", "The time since it started or was queued"],
       epochs: ["number or null", "Its finished epochs, as far as this computer has followed them"],

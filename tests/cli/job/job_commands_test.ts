@@ -268,6 +268,7 @@ const LISTED: JobView = {
   position: undefined,
   isOurs: true,
   owner: "ann@laptop",
+  person: "ann",
   runName: "fly\u001b[2J",
   startedAtMs: 60_000,
   epochs: 7,
@@ -280,8 +281,8 @@ Deno.test("the jobs table names the study, the model, each video, and the epochs
   const study = { ...LISTED, title: "study", model: "flies-v2", counts, tasks: [] };
   const pair = { ...LISTED, counts, tasks: [LISTED, { ...LISTED, epochs: 3 }] };
   const lines = jobLines([study, pair], 90_000, screen);
-  match(lines[1] ?? "", / study +flies-v2 .* ago +- +you$/);
-  match(lines[2] ?? "", / fly +- .* ago +7, 3 +you$/);
+  match(lines[1] ?? "", / study +flies-v2 .* ago +- +ann$/);
+  match(lines[2] ?? "", / fly +- .* ago +7, 3 +ann$/);
   const video = { ...LISTED, title: `study/${"x".repeat(40)}/day1/top.mp4` };
   match(
     jobLines([video], 90_000, { ...screen, columns: 62 }, "task")[1] ?? "",
@@ -300,14 +301,15 @@ Deno.test("the jobs table shows the known fields and fits the screen", () => {
     ...LISTED,
     isOurs: false,
     owner: "ben@desk",
+    person: "ben",
     runName: undefined,
     startedAtMs: undefined,
     epochs: undefined,
   };
   const lines = jobLines([LISTED, stranger], 90_000, { columns: 100, isColored: false });
   match(lines[0] ?? "", /^JOB +STATE +WORKER +RUN +SINCE +EPOCHS +OWNER$/);
-  match(lines[1] ?? "", /^job-12345678 +running +gpu-a +fly\S* +30\S* ago +7 +you$/);
-  match(lines[2] ?? "", /^job-12345678 +running +gpu-a +- +- +- +ben@desk$/);
+  match(lines[1] ?? "", /^job-12345678 +running +gpu-a +fly\S* +30\S* ago +7 +ann$/);
+  match(lines[2] ?? "", /^job-12345678 +running +gpu-a +- +- +- +ben$/);
   equal(lines.at(-1), "2 jobs");
   ok(!lines.join("").includes("\u001b"));
   for (const columns of [24, 40, 60]) {
@@ -323,6 +325,7 @@ Deno.test("the jobs table shows the known fields and fits the screen", () => {
     ...stranger,
     jobId: LONG_JOB,
     owner: "everyone@desk",
+    person: "@desk",
     kind: "train",
   };
   const mixed = jobLines([shared, long], 90_000, { columns: 80, isColored: false });

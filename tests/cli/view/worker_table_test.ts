@@ -50,10 +50,10 @@ const ADMIN = { via: "admin", tookMs: 3.21 } as const;
 
 Deno.test("the table lists the workers and the source of the answer", () => {
   deepEqual(workerLines(LIST, ADMIN, { columns: 100, isColored: false }, { showsAdmin: true }), [
-    "WORKER   GPU  MODEL       MEMORY  STATUS   USED BY     JOB           SEEN",
-    "gpu-a *  0    RTX A5000  24.5 GB  free     -           -             0ms ago",
-    "gpu-b    0    RTX A5000    16 GB  busy     ann@laptop  job-12345678  340ms ago",
-    "gpu-c    CPU  -                -  offline  -           -             -",
+    "WORKER   GPU  MODEL       MEMORY  STATUS   USED BY  JOB           SEEN",
+    "gpu-a *  0    RTX A5000  24.5 GB  free     -        -             0ms ago",
+    "gpu-b    0    RTX A5000    16 GB  busy     ann      job-12345678  340ms ago",
+    "gpu-c    CPU  -                -  offline  -        -             -",
     "",
     "3 workers, 1 of 2 GPUs free, admin gpu-a, answered by admin in 3.2 ms",
     "* admin",
@@ -159,13 +159,13 @@ Deno.test("a row says who or what uses its GPU, and for how long", () => {
     isColored: false,
   });
   deepEqual(lines, [
-    "WORKER  GPU        MEMORY  STATUS    USED BY               TIME LEFT",
-    "rig     0     0.3/24.5 GB  busy      desk                     1h 15m",
-    "rig     1     0.7/24.5 GB  busy      desk, bob's python  nearly done",
-    "rig     3    19.3/24.5 GB  occupied  bob's python                  -",
-    "rig     4     0.7/24.5 GB  free      bob's python                  -",
-    "rig     CPU             -  busy      desk                          -",
-    "box     0            8 GB  held      mei                         30m",
+    "WORKER  GPU        MEMORY  STATUS    USED BY                TIME LEFT",
+    "rig     0     0.3/24.5 GB  busy      @desk                     1h 15m",
+    "rig     1     0.7/24.5 GB  busy      @desk, bob's python  nearly done",
+    "rig     3    19.3/24.5 GB  occupied  bob's python                   -",
+    "rig     4     0.7/24.5 GB  free      bob's python                   -",
+    "rig     CPU             -  busy      @desk                          -",
+    "box     0            8 GB  held      mei                          30m",
     "",
     "2 workers, 1 of 5 GPUs free",
   ]);

@@ -83,7 +83,7 @@ Deno.test("without a terminal, each change is one line", () => {
     "12:03:04 admin is gpu-a (term 2)",
     "12:03:04 gpu-a available",
     "12:03:04 gpu-b available",
-    "12:03:05 gpu-b available → busy (job-12345678 from laptop)",
+    "12:03:05 gpu-b available → busy (job-12345678 from @laptop)",
     "12:03:06 lost gpu-a, looking for another worker: silent",
     "12:03:06 stale: no updates from the room for 3.2s",
     "12:03:06 gpu-a is not responding [stale for 3.2s]",
@@ -106,7 +106,7 @@ Deno.test("without --verbose, only JSON mentions the admin", () => {
 Deno.test("filters hide changes of workers that do not match", () => {
   const lines = show({ filters: { status: "busy" } }).outLines;
   deepEqual(lines.filter((line) => / gpu-b .*→/.test(line)), [
-    "12:03:05 gpu-b available → busy (job-12345678 from laptop)",
+    "12:03:05 gpu-b available → busy (job-12345678 from @laptop)",
     "12:03:07 gpu-b busy → available",
   ]);
   ok(!lines.some((line) => /^[\d:]+ gpu-[ac] /.test(line)));
@@ -149,7 +149,7 @@ Deno.test("on a terminal, the table updates in place above the latest changes", 
   // deno-lint-ignore no-control-regex -- the cursor's movements are what is checked
   match(io.drawn[1] ?? "", /^\u001b\[\d+A\r/);
   match(io.drawn[0] ?? "", /gpu-a \* .* free/);
-  match(io.drawn[1] ?? "", /gpu-b .* 16 GB +busy +laptop +job-12345678/);
+  match(io.drawn[1] ?? "", /gpu-b .* 16 GB +busy +@laptop +job-12345678/);
   const last = io.drawn.at(-1) ?? "";
   match(last, /gpu-c .* offline /);
   match(last, /admin gpu-b, answered by the local copy on gpu-a in 0\.0 ms/);

@@ -40,9 +40,9 @@ Deno.test("on a small screen, each section keeps its first row and counts the om
   const heads = (rows: number) =>
     topLines(many, page(80, rows)).filter((line) => /^[A-Z]{4}/.test(line))
       .map((line) => line.split(/ {2,}/)[0]);
-  deepEqual(heads(24), ["WORKER", "WAITING", "LINK TO"]);
-  deepEqual(heads(10), ["WORKER", "WAITING", "LINK TO"]);
-  deepEqual(heads(7), ["WORKER", "WAITING"]);
+  deepEqual(heads(24), ["WORKER", "QUEUED", "LINK TO"]);
+  deepEqual(heads(10), ["WORKER", "QUEUED", "LINK TO"]);
+  deepEqual(heads(7), ["WORKER", "QUEUED"]);
   deepEqual(heads(3), []);
   ok(topLines(many, page(80, 14)).some((line) => /^… \d more$/.test(line)));
 });

@@ -22,7 +22,7 @@ const LOCAL = [
 ];
 const ROOM = [
   job("ggg111111111", "bee", "done"),
-  job("hhh111111111", "bee", "waiting"),
+  job("hhh111111111", "bee", "queued"),
   job("rrr111111111", "desktop", "done"),
   job("sss111111111", "theirs", "running", false),
   ...["member's", "desktop", "shared", "shared"].map((name, at): NamedJob => (

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { filterJobs, type JobFilter } from "../../../lib/client/tasks/job_listing.ts";
 import { jobViews, type ViewSources } from "../../../lib/client/view/job_view.ts";
-import { type JobView, stateLabel } from "../../../lib/client/view/task_view.ts";
+import { stateLabel } from "../../../lib/client/view/state_label.ts";
+import type { JobView } from "../../../lib/client/view/task_view.ts";
 import { nextStep } from "../../../lib/keeper/core/next_step.ts";
 import { acceptedOrigins, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn, type TaskInfo, type TaskRecord } from "../../../lib/protocol/job/task.ts";
@@ -46,12 +47,12 @@ function batch(count: number, records: Partial<TaskRecord>[]): Task[] {
 
 const OFFLINE = { ...KEEPER, alive: false };
 const STANDINGS: readonly [string, Partial<TaskRecord>, WorkerView, string][] = [
-  ["kept by a worker", HELD, KEEPER, "waiting queued"],
+  ["kept by a worker", HELD, KEEPER, "queued queued"],
   ["kept by an offline worker", HELD, OFFLINE, "away queued"],
   ["kept by nobody", {}, KEEPER, "away queued"],
   ["running", { runs: [run(1)] }, KEEPER, "running running"],
-  ["running on an offline worker", { runs: [run(1)] }, OFFLINE, "ended unknown"],
-  ["between two runs", { ...HELD, runs: [run(1, "lost")] }, KEEPER, "waiting queued"],
+  ["running on an offline worker", { runs: [run(1)] }, OFFLINE, "unknown unknown"],
+  ["between two runs", { ...HELD, runs: [run(1, "lost")] }, KEEPER, "queued queued"],
   ["out of runs", { runs: [run(3, "lost")] }, KEEPER, "lost failed"],
   ["succeeded", { runs: [run(1, "succeeded")] }, OFFLINE, "done succeeded"],
   ["failed", { runs: [run(1, "failed")] }, KEEPER, "failed failed"],
@@ -118,7 +119,7 @@ const DONE = { runs: [run(1, "succeeded")] };
 const FAILED = { runs: [run(1, "failed")] };
 const BATCHES: readonly [string, Task[], string][] = [
   ["runs while one task does", batch(3, [FAILED, { runs: [run(1)] }, HELD]), "running 0/3"],
-  ["waits while one task does", batch(2, [DONE, HELD]), "waiting 1/2"],
+  ["waits while one task does", batch(2, [DONE, HELD]), "queued 1/2"],
   ["has failed if one task has", batch(2, [DONE, FAILED]), "failed 1/2"],
   ["is unfinished until all is submitted", batch(3, [DONE]), "away 1/3"],
   ["is cancelled if it was interrupted", batch(3, [{ ...DONE, job_size: 1 }]), "cancelled 1/3"],

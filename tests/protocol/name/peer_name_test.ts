@@ -4,10 +4,10 @@ import { deepEqual, equal } from "node:assert/strict";
 import {
   clientName,
   namesAmong,
-  ownerName,
   workerName,
   workersNamed,
 } from "../../../lib/protocol/name/peer_name.ts";
+import { ownerName } from "../../../lib/protocol/member/person.ts";
 import { labelOf } from "../../../lib/protocol/name/identity.ts";
 import { peer } from "../../mesh/peers.ts";
 
@@ -28,10 +28,6 @@ Deno.test("a job's owner is shown by their invite's name, which no machine can i
   const client_id = peer("ann-laptop-k2x7-aaaaaaaaaaaaaaaaaaaa");
   equal(ownerName({ client_id }), "ann-laptop");
   equal(ownerName({ client_id, pass: { name: "ben" } }), "ben@ann-laptop");
-  equal(
-    ownerName({ client_id, pass: { name: "ben" } }, () => "ann-laptop-k2x7"),
-    "ben@ann-laptop-k2x7",
-  );
   equal(labelOf("ann@laptop"), "ann-laptop");
 });
 

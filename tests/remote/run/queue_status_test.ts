@@ -33,11 +33,11 @@ Deno.test("the position counts only jobs of present clients, and each worker has
   assert.deepEqual(
     queueStatus.waitReasons.map(({ worker, kind, reason }) => `${worker} ${kind}: ${reason}`),
     [
-      "w1 busy: is running job-0000000z from laptop",
+      "w1 busy: is running job-0000000z from @laptop",
       "w2 unfit: has 8000 MB of GPU memory, but the job needs 16000 MB",
       "w3 away: is not responding",
       "w4 unfit: is not accepting jobs",
-      "w5 busy: is reserved for job-0000000y from ben",
+      "w5 busy: is reserved for job-0000000y from @ben",
       "w6 free: is free",
     ],
   );
@@ -101,7 +101,7 @@ Deno.test("workers that refused a job are listed as unfit", () => {
   const room = list([view("w1", serving("busy", "z")), view("w2")], [waiting("a")]);
   const { waitReasons } = queueStatusOf(room, jobOf("a"), { ...ANY, workers: [peer_id] });
   assert.deepEqual(waitReasons.map(({ kind, reason }) => `${kind}: ${reason}`), [
-    "busy: is running job-0000000z from laptop",
+    "busy: is running job-0000000z from @laptop",
     "unfit: cannot run this job",
   ]);
 });

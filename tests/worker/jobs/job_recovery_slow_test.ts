@@ -3,7 +3,7 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ownerName } from "../../../lib/protocol/name/peer_name.ts";
+import { ownerName } from "../../../lib/protocol/member/person.ts";
 import { invitedAs } from "../../net/link/hello_self.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { until } from "../../support/condition.ts";
