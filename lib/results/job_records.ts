@@ -74,14 +74,7 @@ export class JobRecords {
     const jobId = parentJobId(id);
     const fault = this.#convert().get(jobId);
     if (fault !== undefined) throw new Error(fault);
-    const path = this.#pathOf(jobId);
-    const { size = 0, ino: inode = null } = unlessMissingSync(() => Deno.statSync(path)) ?? {};
-    const known = this.#forget(jobId);
-    const isSameFile = known?.inode === inode && known.bytes <= size;
-    const loaded = isSameFile ? known : { notes: new JobNotes(), inode, bytes: 0 };
-    if (loaded.bytes < size) readNewLines(path, loaded, size);
-    this.#remember(jobId, loaded);
-    return loaded.notes;
+    return this.#load(jobId);
   }
 
   /** Returns the notes on a task, or on the task of a run. @throws {Error} Like {@linkcode read}. */
@@ -149,6 +142,17 @@ export class JobRecords {
     writeWholeSync(this.#pathOf(jobId), textOfLines(lines));
   }
 
+  #load(jobId: JobId): JobNotes {
+    const path = this.#pathOf(jobId);
+    const { size = 0, ino: inode = null } = unlessMissingSync(() => Deno.statSync(path)) ?? {};
+    const known = this.#forget(jobId);
+    const isSameFile = known?.inode === inode && known.bytes <= size;
+    const loaded = isSameFile ? known : { notes: new JobNotes(), inode, bytes: 0 };
+    if (loaded.bytes < size) readNewLines(path, loaded, size);
+    this.#remember(jobId, loaded);
+    return loaded.notes;
+  }
+
   #remember(jobId: JobId, loaded: LoadedRecord): void {
     for (const oldest of this.#loaded.keys()) {
       if (this.#loadedBytes <= LOADED_BYTES_MAX) break;
@@ -168,9 +172,12 @@ export class JobRecords {
   /** Converts the files of earlier releases at the first use. Returns why some jobs' could not be. */
   #convert(): ReadonlyMap<JobId, string> {
     return this.#unconverted ??= convertOldFiles(this.folder, (jobId, lines, changedAt) => {
+      const notes = this.#load(jobId);
+      const news = lines.filter((line) => !notes.isRepeated(line));
+      if (news.length === 0) return;
       const path = this.#pathOf(jobId);
       const before = unlessMissingSync(() => Deno.statSync(path).mtime);
-      this.#append(jobId, lines);
+      this.#append(jobId, news);
       // A record expires by its age.
       const time = before && before > changedAt ? before : changedAt;
       Deno.utimeSync(path, time, time);

@@ -77,6 +77,8 @@ export const recordLineSchema = notesSchema.extend({
   entry: submittedTaskSchema.exactOptional(),
   /** Updates the run, without repeating all of it. */
   progress: runNotesSchema.pick({ job_id: true, standing: true, heard: true }).exactOptional(),
+  /** Identifies a line that was converted from the files of an earlier release. */
+  origin: z.string().exactOptional(),
 });
 /** One change of a record. Each of its keys replaces the earlier value. */
 export type RecordLine = z.infer<typeof recordLineSchema>;
@@ -88,9 +90,18 @@ export class JobNotes {
   /** In the order of their submission. */
   readonly entries: Map<JobId, SubmittedTask> = new Map();
   readonly tasks: Map<JobId, TaskNotes> = new Map();
+  readonly #origins = new Set<string>();
   #lastEntry: SubmittedTask | undefined;
 
-  add({ id, header, entry, progress, ...notes }: RecordLine): void {
+  /** A converted line counts only once, so that a second conversion cannot undo a later change. */
+  isRepeated({ origin }: RecordLine): boolean {
+    return origin !== undefined && this.#origins.has(origin);
+  }
+
+  add(line: RecordLine): void {
+    if (this.isRepeated(line)) return;
+    const { id, header, entry, progress, origin, ...notes } = line;
+    if (origin !== undefined) this.#origins.add(origin);
     this.header ??= header;
     if (entry !== undefined) {
       this.#lastEntry = withSharedParts(entry, this.#lastEntry);

@@ -1,7 +1,7 @@
 /** Tests the conversion of the files in which version 0.7.0 has kept a job. */
 
 import { deepEqual, equal, fail, match, ok, throws } from "node:assert/strict";
-import { globSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { JobRecords } from "../../lib/results/job_records.ts";
@@ -104,6 +104,52 @@ Deno.test("a conversion that was killed while it wrote the record is completed t
       writeOld(folder);
       assertConverted(folder);
     }
+  }));
+
+Deno.test("a second conversion of the same files does not undo a later change", () =>
+  withFolder((folder) => {
+    writeOld(folder);
+    const records = new JobRecords(folder);
+    const task = jobIdSchema.parse(SECOND);
+    records.stamps();
+    const path = join(folder, "records", `${JOB}.jsonl`);
+    const converted = Deno.readTextFileSync(path);
+    records.add([{ id: task, refusal: null }]);
+    // A slower command has read the old files at the same time.
+    Deno.writeTextFileSync(path, converted, { append: true });
+    equal(new JobRecords(folder).notesOn(task).refusal, null);
+  }));
+
+Deno.test("a running command of 0.7.0 keeps its job's files, and its changes are converted", () =>
+  withFolder((folder) => {
+    const running = JSON.stringify({ version: 1, ...RUN, standing: "running", home: undefined });
+    writeOld(folder, { ...FILES, [`${FIRST}.json`]: running, [`tasks/${JOB}.lock`]: "" });
+    const standing = () => new JobRecords(folder).read(JOB).runs[0]?.standing;
+    const bytes = () => Deno.statSync(join(folder, "records", `${JOB}.jsonl`)).size;
+    {
+      using lock = Deno.openSync(join(folder, "tasks", `${JOB}.lock`));
+      lock.lockSync(true);
+      equal(standing(), "running");
+      const before = bytes();
+      deepEqual([standing(), bytes()], ["running", before]);
+      for (const name of Object.keys(FILES)) ok(existsSync(join(folder, name)), name);
+      writeOld(folder);
+    }
+    equal(standing(), "done");
+    Deno.removeSync(join(folder, "tasks"), { recursive: true });
+    assertConverted(folder);
+  }));
+
+Deno.test("an old file that the disk cannot read is converted once it can", () =>
+  withFolder((folder) => {
+    writeOld(folder);
+    {
+      using _failing = spyOn(Deno, "readTextFileSync", ([path]) => {
+        if (String(path).includes("flags")) throw new Deno.errors.PermissionDenied("Denied");
+      });
+      throws(() => new JobRecords(folder).read(JOB), /Cannot convert .*Denied/);
+    }
+    assertConverted(folder);
   }));
 
 Deno.test("a damaged old file stays with its job's others, and hides no other job", () =>

@@ -1,15 +1,20 @@
 /**
  * Converts the six kinds of file in which releases up to 0.7.0 have kept a job.
  *
- * A job's files are deleted only after its record is flushed, and a line that is added twice changes
- * nothing. The conversion can therefore be killed at any moment, and the next command completes it.
+ * A job's files are deleted only after its record is flushed, and each converted line counts only once.
+ * The conversion can therefore be killed at any moment, or run in several commands at once.
+ *
+ * The files stay while another process has the job's lock. That may be an earlier release's download in
+ * the background, which still reads and writes them. The next command converts what it has added.
  */
 
 import { join } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { namesInSync, unlessMissingSync } from "../../os/folder_content.ts";
+import { isSystemError } from "../../os/platform/platform.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { submissionHeaderSchema, submittedTaskSchema } from "../submission_record.ts";
@@ -73,17 +78,34 @@ export function convertOldFiles(
   const faults = new Map<JobId, string>();
   for (const [jobId, own] of Map.groupBy(files, ({ id }) => parentJobId(id))) {
     try {
+      using lock = unlessMissingSync(() =>
+        Deno.openSync(join(jobsFolder, "tasks", `${jobId}.lock`), { write: true })
+      );
+      const isUnused = lock === undefined || takeLock(lock);
       // Another command may be converting them too.
       const found = own.flatMap((file) => unlessMissingSync(() => readOldFile(file)) ?? []);
-      const lines = found.flatMap(({ lines }) => lines);
       const changedAt = new Date(found.reduce((last, { atMs }) => Math.max(last, atMs), 0));
-      if (lines.length > 0) save(jobId, lines, changedAt);
-      for (const { path } of own) unlessMissingSync(() => Deno.removeSync(path));
+      save(jobId, found.flatMap(({ lines }) => lines).map(withOrigin), changedAt);
+      for (const { path } of isUnused ? own : []) unlessMissingSync(() => Deno.removeSync(path));
     } catch (error) {
       faults.set(jobId, `Cannot convert the files of ${jobId}: ${errorMessage(error)}`);
     }
   }
   return faults;
+}
+
+/** Returns whether the lock was free. On a file system without locks, it always is. */
+function takeLock(file: Deno.FsFile): boolean {
+  try {
+    return file.tryLockSync(true);
+  } catch (error) {
+    if (isSystemError(error, "no_locks")) return true;
+    throw error;
+  }
+}
+
+function withOrigin(line: RecordLine): RecordLine {
+  return { ...line, origin: sha256OfText(JSON.stringify(line)).slice(0, 16) };
 }
 
 function readOldFile(

@@ -147,6 +147,8 @@ test("the whole table reads only the jobs that are open or have changed", async 
 
 test("looking up a name or a model reads each submission once", async ({ jobsFolder, write }) => {
   const names = () => localJobs(new LocalStore(jobsFolder), fail);
+  // Closing a connection has already summarized the records.
+  await Deno.remove(join(jobsFolder, "cache"), { recursive: true });
   equal((await jobsRead(names)).length, 30);
   deepEqual(
     await jobsRead(() => new LocalModels(new LocalStore(jobsFolder), fail).trainings(undefined)),
