@@ -149,11 +149,6 @@ export class JobCopy {
     return true;
   }
 
-  /** Restores the epoch count that an earlier command saw. */
-  recall(epochs: number): void {
-    this.#info = { ...this.#info, epochs: Math.max(epochs, this.#info.epochs) };
-  }
-
   /** Records the number of finished epochs. The next `save` writes it. */
   saw(epochs: number): void {
     this.#info = { ...this.#info, epochs };

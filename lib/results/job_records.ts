@@ -136,9 +136,11 @@ export class JobRecords {
     }
   }
 
-  /** Deletes all of a record except its runs, which still lead to their results. */
+  /** Deletes all of a record except its runs and moves, which still lead to its results. */
   keepOnlyRuns(jobId: JobId): void {
-    const lines = this.read(jobId).runs.map((run) => ({ id: jobOfRunId(run.job_id), run }));
+    const lines = [...this.read(jobId).tasks].map(([id, { run, moves }]) => (
+      { id, ...run && { run }, ...moves && { moves } }
+    ));
     writeWholeSync(this.#pathOf(jobId), textOfLines(lines));
   }
 

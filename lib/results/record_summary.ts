@@ -3,7 +3,7 @@
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
 import { kindTraits } from "../protocol/job/job_kind.ts";
-import { type JobNotes, type RunNotes, runNotesSchema } from "./task_notes.ts";
+import { folderMovesSchema, type JobNotes, type RunNotes, runNotesSchema } from "./task_notes.ts";
 
 const submissionSchema = z.object({
   runName: z.string(),
@@ -19,6 +19,7 @@ const submissionSchema = z.object({
   isResumed: z.boolean(),
   /** The folder of the first file, if it only exports. */
   exportedFolder: z.string().nullable(),
+  moves: folderMovesSchema.optional(),
 });
 export type SubmissionSummary = z.infer<typeof submissionSchema>;
 
@@ -46,7 +47,7 @@ export function summarizeRecord(notes: JobNotes): RecordSummary {
   return { submission: summarizeSubmission(notes), runs: notes.runs.map(outlineOfRun) };
 }
 
-function summarizeSubmission({ header, entries }: JobNotes): SubmissionSummary | null {
+function summarizeSubmission({ header, entries, tasks }: JobNotes): SubmissionSummary | null {
   if (header === undefined) return null;
   const [first] = entries.values();
   const { trains, predicts } = kindTraits(first?.request_facts?.options["kind"]);
@@ -62,6 +63,7 @@ function summarizeSubmission({ header, entries }: JobNotes): SubmissionSummary |
     singleFolder: first && predicts && !header.is_batch ? resolve(first.output_folder) : null,
     mountPoint: path !== undefined && path === mount_point ? path : null,
     folders: [...new Set(folders)],
+    moves: tasks.get(header.job_id)?.moves,
   };
 }
 

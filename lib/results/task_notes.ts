@@ -57,6 +57,15 @@ const sightingSchema = z.object({
 /** The absolute paths at which one task's results were seen. */
 export type Sighting = z.infer<typeof sightingSchema>;
 
+export const folderMovesSchema = z.array(z.object({
+  from: z.string(),
+  to: z.string(),
+  /** Whether another job's folder has taken the old name. */
+  is_reused: z.boolean(),
+})).readonly();
+/** A folder of a job at its submission, and where it was found later. */
+export type FolderMove = z.infer<typeof folderMovesSchema>[number];
+
 const notesSchema = z.object({
   run: runNotesSchema.exactOptional(),
   /** Null if its results have no measurements. Shards count as one task, under their job's ID. */
@@ -64,6 +73,8 @@ const notesSchema = z.object({
   /** Why its last download could not be saved. Null once another has begun. */
   refusal: z.string().nullable().exactOptional(),
   sighting: sightingSchema.exactOptional(),
+  /** Only under the job's own ID. The first move that contains a path applies to it. */
+  moves: folderMovesSchema.exactOptional(),
   /** Whether a watch has yet to add it to its quality table. */
   is_unassessed: z.boolean().exactOptional(),
 });

@@ -10,7 +10,6 @@ const INTERNALS = [
   "lib/client/submit/",
   "lib/client/follow/",
   "lib/client/tasks/",
-  "lib/client/compat/",
   "lib/client/connection/",
   "lib/client/local/",
   "lib/keeper/",

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, fail, match, throws } from "node:assert/strict";
 import { join, resolve } from "node:path";
-import { followedRuns, placesToAsk } from "../../lib/client/compat/old_jobs.ts";
+import { followedRuns, placesToAsk } from "../../lib/client/tasks/unkept_job.ts";
 import type { FollowedLocalTask } from "../../lib/client/local/local_tasks.ts";
 import { stateLabel } from "../../lib/client/view/state_label.ts";
 import { isJobId, isPeerId, isRoomId } from "../../lib/base/id.ts";

@@ -14,7 +14,6 @@ import { parentJobId, taskNumber } from "../../protocol/job/task.ts";
 import { studyOf } from "../../planning/study.ts";
 import { joinCounts, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
-import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
 import { EarlierPredictions } from "../local/earlier_predictions.ts";
 import { ExportPlace, submittedPlace } from "../local/export_place.ts";
@@ -368,9 +367,7 @@ export class BatchDelivery implements Delivery {
     const wanted = new Set(taskIds);
     const videos: VideoEntry[] = [];
     for (const jobId of new Set([this.#id, ...taskIds.map(parentJobId)])) {
-      const { run: old } = await store.tasks.read(jobId);
-      const entries = (await store.submission(jobId))?.tasks ?? (old ? [oldBatchEntry(old)] : []);
-      for (const entry of entries) {
+      for (const entry of (await store.submission(jobId))?.tasks ?? []) {
         const { id, name, stem = id, error } = entry;
         const isWanted = wanted.has(id) || (jobId === this.#id && error !== undefined);
         if (isWanted) videos.push({ id, name, entry, place: submittedPlace(entry, stem) });

@@ -109,9 +109,6 @@ export async function followJob(
   const tasks = await findTasks(id, context, (event) => options.watch({ event }));
   if (tasks.length === 0) throw stillQueued(id);
   const { taskIds: chosen, output, skipsDownloaded } = options;
-  for (const old of chosen?.filter((one) => one === parentJobId(one)) ?? []) {
-    await findTasks(old, context);
-  }
   const target = chosen !== undefined || isBatch(id, tasks)
     ? undefined
     : await context.store.target(id, output);

@@ -21,7 +21,7 @@ import type {
 } from "../../results/submission_record.ts";
 import { KnownPredictions } from "./known_predictions.ts";
 import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
-import { MovedFolders, type Relocation } from "./moved_folders.ts";
+import { findRelocation, type Relocation, relocationOf } from "./moved_folders.ts";
 import { SavedStudies } from "./saved_studies.ts";
 import { VideoPlace } from "./video_place.ts";
 
@@ -37,13 +37,11 @@ export class LocalStore {
   readonly tasks: LocalTasks;
   readonly studies: SavedStudies;
   readonly predictions: KnownPredictions;
-  readonly #moves: MovedFolders;
 
   constructor(folder: string) {
     this.records = new JobRecords(folder);
-    this.#moves = new MovedFolders(this.records);
-    this.tasks = new LocalTasks(this.records, this.#moves);
-    this.studies = new SavedStudies(folder, this.#moves);
+    this.tasks = new LocalTasks(this.records);
+    this.studies = new SavedStudies(this.records);
     this.predictions = new KnownPredictions(folder, this.records);
   }
 
@@ -75,7 +73,7 @@ export class LocalStore {
     const expected = job.tasks.flatMap(({ id: task, stem, is_export }) =>
       stem === undefined || is_export ? [] : { task, predictions: new VideoPlace(stem).predictions }
     );
-    const relocate = await this.#moves.find(jobId, job.submitted_at_ms, expected);
+    const relocate = await findRelocation(this.records, jobId, expected);
     return relocate ? relocated(job, relocate) : job;
   }
 
@@ -112,10 +110,9 @@ export class LocalStore {
   /** Returns a summary of each job that was submitted from here. */
   async summaries(onUnreadable: (reason: string) => void): Promise<Map<JobId, SubmissionSummary>> {
     const summaries = new Map<JobId, SubmissionSummary>();
-    const relocationAt = this.#moves.known();
     for (const [id, { submission: summary }] of await this.records.summaries(onUnreadable)) {
       if (summary === null) continue;
-      const relocate = relocationAt(summary.submittedAtMs);
+      const relocate = relocationOf(summary.moves);
       summaries.set(id, relocate ? relocatedSummary(summary, relocate) : summary);
     }
     return summaries;

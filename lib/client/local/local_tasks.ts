@@ -35,7 +35,7 @@ import {
   type PredictionsOrigin,
   type TaskFiles,
 } from "./core/local_state.ts";
-import type { MovedFolders } from "./moved_folders.ts";
+import { findRelocation } from "./moved_folders.ts";
 
 /** The destination of a job's results. */
 export interface ResultTarget {
@@ -85,13 +85,11 @@ const NO_PLACE: Omit<TaskFiles, "task" | "record"> = {
 export class LocalTasks {
   readonly #records: JobRecords;
   readonly #journals: TaskStore;
-  readonly #moves: MovedFolders;
   /** The store returns each line of a journal only once. */
   readonly #journaled = new Map<JobId, Task>();
 
-  constructor(records: JobRecords, moves: MovedFolders) {
+  constructor(records: JobRecords) {
     this.#records = records;
-    this.#moves = moves;
     // The keeper that writes the journals reports damaged lines.
     this.#journals = new TaskStore(records.folder, SILENT_LOG);
   }
@@ -233,7 +231,7 @@ export class LocalTasks {
         predictions: join(saved.folder, placeOfResult(predictions.path, saved.layout ?? [])),
       }]
       : [];
-    const relocate = await this.#moves.find(parentJobId(runId), run.started_at_ms, expected);
+    const relocate = await findRelocation(this.#records, parentJobId(runId), expected);
     if (relocate === undefined) return run;
     const moved = saved && { ...saved, folder: relocate(saved.folder) };
     return { ...run, output_folder: relocate(output), saved: moved };

@@ -1,42 +1,22 @@
 /**
- * Follows the folders that the user has moved or renamed, so that a job's recorded paths lead to its
- * study again.
- *
- * A move is accepted only if the old folder has gone, and the new one has a provenance record of the job.
- * It then applies to all earlier jobs below that folder, including those that have no results yet.
+ * Finds a job's results after the user has moved or renamed their folder. They are recognized by their
+ * provenance, which names the job, and their new place is noted in the job's record.
  */
 
 import { dirname, join, relative, sep } from "node:path";
-import { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
-import { isVisibleSync, mayExistSync, pathExistsSync } from "../../os/disk/existence.ts";
-import { trackingRecord } from "../../results/provenance.ts";
-import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
-import { systemClock } from "../../os/clock.ts";
-import { writeWhole } from "../../os/disk/whole_file.ts";
+import { isVisibleSync, mayExistSync } from "../../os/disk/existence.ts";
 import { isFullDisk } from "../../os/disk_space.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { startFolder } from "../../os/start_folder.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { decodeJson } from "../../protocol/decoding/decode.ts";
 import type { JobRecords } from "../../results/job_records.ts";
+import { trackingRecord } from "../../results/provenance.ts";
+import type { FolderMove } from "../../results/task_notes.ts";
 import { sharedTail } from "../../sleap/runner/foreign_path.ts";
 
-/** Higher: a computer that has seen many moves reads its jobs more slowly. */
-const MOVES_MAX = 64;
 /** Results that are looked for below the current folder. The first videos of a job may have failed. */
 const PROBES_MAX = 4;
-
-const movesSchema = z.array(
-  z.object({
-    from: z.string(),
-    to: z.string(),
-    found_at_ms: z.number(),
-    /** Identifies the job whose results have shown it. */
-    submitted_at_ms: z.number().optional(),
-  }),
-);
-type Move = z.infer<typeof movesSchema>[number];
 
 /** Returns the present path of a recorded one. */
 export type Relocation = (path: string) => string;
@@ -47,86 +27,77 @@ export interface ExpectedResult {
   readonly predictions: string;
 }
 
-export class MovedFolders {
-  readonly #path: string;
-  readonly #records: JobRecords;
-
-  constructor(records: JobRecords) {
-    this.#path = join(records.folder, CACHE_FOLDER, "moves.json");
-    this.#records = records;
-  }
-
-  /** Returns a function that gives the relocation for a job of some date, if any known move applies. */
-  known(): (submittedAtMs: number) => Relocation | undefined {
-    const valid = this.#read().filter(isValid);
-    return (submittedAtMs) => relocationOf(valid, submittedAtMs);
-  }
-
-  /** Returns the relocation for a job, after looking for the folders of its results, if they have gone. */
-  async find(
-    job: JobId,
-    submittedAtMs: number,
-    results: readonly ExpectedResult[],
-  ): Promise<Relocation | undefined> {
-    const moves = this.#read().filter(isValid);
-    const gone = [...Map.groupBy(results, ({ predictions }) => dirname(predictions))]
-      .filter(([folder]) => !mayExistSync(folder));
-    let probes = 0;
-    for (const [folder, own] of gone) {
-      for (const { task, predictions } of own) {
-        const sighted = this.#records.notesOn(task).sighting?.predictions;
-        const known = relocationOf(moves, submittedAtMs)?.(folder) ?? folder;
-        // One move may explain several folders, but two jobs may also have used one folder in turn.
-        const isExplained = mayExistSync(known) &&
-          (!sighted || dirname(sighted) === known || !await firstResultOf(job, [sighted]));
-        if (isExplained) break;
-        const near = probes++ < PROBES_MAX ? belowStartFolder(predictions) : [];
-        const found = await firstResultOf(job, [...sighted ? [sighted] : [], ...near]);
-        if (found === undefined) continue;
-        const found_at_ms = Math.max(systemClock.wallMs(), submittedAtMs);
-        const move = moveBetween(folder, dirname(found));
-        moves.unshift({ ...move, found_at_ms, submitted_at_ms: submittedAtMs });
-        await this.#save(moves.slice(0, MOVES_MAX));
-        break;
-      }
-    }
-    return relocationOf(moves, submittedAtMs);
-  }
-
-  #read(): Move[] {
-    if (!pathExistsSync(this.#path)) return [];
-    const moves = decodeJson(Deno.readTextFileSync(this.#path), movesSchema);
-    return moves.ok ? moves.value : [];
-  }
-
-  /** Jobs are also read on a full disk. The next command then finds the move again. */
-  async #save(moves: readonly Move[]): Promise<void> {
-    try {
-      await Deno.mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
-      await writeWhole(this.#path, JSON.stringify(moves));
-    } catch (error) {
-      if (!isFullDisk(error)) throw error;
+/** Returns the relocation for a job, after looking for the folders of its results, if they have gone. */
+export async function findRelocation(
+  records: JobRecords,
+  job: JobId,
+  results: readonly ExpectedResult[],
+): Promise<Relocation | undefined> {
+  const { tasks } = records.read(job);
+  const moves = (tasks.get(job)?.moves ?? []).filter(isValid);
+  let probes = 0;
+  for (const [folder, own] of Map.groupBy(results, ({ predictions }) => dirname(predictions))) {
+    const isGone = !mayExistSync(folder);
+    for (const { task, predictions } of own) {
+      const sighted = tasks.get(task)?.sighting?.predictions;
+      const known = relocationOf(moves)?.(folder) ?? folder;
+      const elsewhere = sighted === undefined || dirname(sighted) === known ? [] : [sighted];
+      if (mayExistSync(known) && elsewhere.length === 0) break;
+      // A folder that is still there may be a new one, in which another job has tracked the video.
+      if (!isGone && (await makerOf(predictions) ?? job) === job) break;
+      const isSearched = !mayExistSync(known) && probes++ < PROBES_MAX;
+      const near = isSearched ? belowStartFolder(predictions) : [];
+      const found = await firstResultOf(job, [...elsewhere, ...near]);
+      if (found === undefined) continue;
+      const move = { ...moveBetween(folder, dirname(found)), is_reused: !isGone };
+      moves.unshift(move);
+      saveMove(records, job, move, moves);
+      break;
     }
   }
+  return relocationOf(moves);
 }
 
-/** A move that was undone no longer applies. */
-function isValid({ from, to }: Move): boolean {
-  return !isVisibleSync(from) && mayExistSync(to);
+/** Returns the relocation by those of a job's moves that have not been undone, if there are any. */
+export function relocationOf(moves: readonly FolderMove[] = []): Relocation | undefined {
+  const valid = moves.filter(isValid);
+  if (valid.length === 0) return undefined;
+  return (path) => {
+    const move = valid.find((one) => applies(one, path));
+    return move === undefined ? path : join(move.to, relative(move.from, path));
+  };
+}
+
+/** Jobs are also read on a full disk. The next command then finds the move again. */
+function saveMove(records: JobRecords, id: JobId, move: FolderMove, moves: FolderMove[]): void {
+  try {
+    records.add([{ id, moves }]);
+    if (!move.is_reused) takeAlong(records, move);
+  } catch (error) {
+    if (!isFullDisk(error)) throw error;
+  }
 }
 
 /**
- * A job's own moves come first, and then the newest. A later job may have been given the old folder's
- * name on purpose.
+ * Notes a move for the other jobs in its folder, because those without results cannot be recognized.
+ * `jobs` reports the records that cannot be read.
  */
-function relocationOf(moves: readonly Move[], submittedAtMs: number): Relocation | undefined {
-  const own = moves.filter(({ submitted_at_ms }) => submitted_at_ms === submittedAtMs);
-  const valid = [...own, ...moves.filter(({ found_at_ms }) => submittedAtMs <= found_at_ms)];
-  if (valid.length === 0) return undefined;
-  return (path) => {
-    const move = valid.find(({ from }) => path.startsWith(from) && isWithin(from, path));
-    return move === undefined ? path : join(move.to, relative(move.from, path));
-  };
+function takeAlong(records: JobRecords, move: FolderMove): void {
+  for (const [id, { entries, runs, tasks }] of records.readAll(() => {}, () => true)) {
+    const moves = (tasks.get(id)?.moves ?? []).filter(isValid);
+    const isLeftBehind = (path: string | undefined) =>
+      path !== undefined && applies(move, path) && !moves.some((one) => applies(one, path));
+    const paths = [...entries.values(), ...runs].flatMap((one) => [one.package, one.output_folder]);
+    if (paths.some(isLeftBehind)) records.add([{ id, moves: [...moves, move] }]);
+  }
+}
+
+function applies({ from }: FolderMove, path: string): boolean {
+  return path.startsWith(from) && isWithin(from, path);
+}
+
+function isValid({ from, to, is_reused }: FolderMove): boolean {
+  return (is_reused || !isVisibleSync(from)) && mayExistSync(to);
 }
 
 /**
@@ -136,7 +107,7 @@ function relocationOf(moves: readonly Move[], submittedAtMs: number): Relocation
  *     found   /archive/2026/day1/predictions
  *     move    /data/mice -> /archive/2026, or only day1 if /data/mice is still there
  */
-function moveBetween(old: string, found: string): Pick<Move, "from" | "to"> {
+function moveBetween(old: string, found: string): Pick<FolderMove, "from" | "to"> {
   const before = ancestorsOf(old);
   const after = ancestorsOf(found);
   const shared = sharedTail(old.split(sep), found.split(sep));
@@ -150,9 +121,12 @@ function belowStartFolder(path: string): string[] {
 }
 
 async function firstResultOf(job: JobId, paths: readonly string[]): Promise<string | undefined> {
-  for (const path of paths.filter((one) => isVisibleSync(dirname(one)))) {
-    const run = (await trackingRecord(path))?.job_id;
-    if (run !== undefined && isJobId(run) && parentJobId(run) === job) return path;
-  }
+  for (const path of paths) if (await makerOf(path) === job) return path;
   return undefined;
+}
+
+/** Returns the job that the provenance of some predictions names. */
+async function makerOf(path: string): Promise<JobId | undefined> {
+  const run = isVisibleSync(dirname(path)) ? (await trackingRecord(path))?.job_id : undefined;
+  return run !== undefined && isJobId(run) ? parentJobId(run) : undefined;
 }

@@ -5,12 +5,14 @@
 
 import { join } from "node:path";
 import { z } from "zod";
+import type { JobId } from "../../base/id.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
-import type { MovedFolders } from "./moved_folders.ts";
+import type { JobRecords } from "../../results/job_records.ts";
+import { relocationOf } from "./moved_folders.ts";
 
 const savedStudySchema = z.object({
   /** The job of the last command, which exists only if it had new videos. */
@@ -32,11 +34,11 @@ export type SavedStudy = z.infer<typeof savedStudySchema>;
 /** The studies of one installation. Repeating a command replaces its file. */
 export class SavedStudies {
   readonly #folder: string;
-  readonly #moves: MovedFolders;
+  readonly #records: JobRecords;
 
-  constructor(folder: string, moves: MovedFolders) {
-    this.#folder = join(folder, "studies");
-    this.#moves = moves;
+  constructor(records: JobRecords) {
+    this.#folder = join(records.folder, "studies");
+    this.#records = records;
   }
 
   /** @throws {Error} If the disk fails. */
@@ -47,16 +49,19 @@ export class SavedStudies {
     await writeWhole(join(this.#folder, `${sha256OfBytes(key)}.json`), JSON.stringify(study));
   }
 
-  /** Yields the studies one at a time. A damaged file is skipped, and the next `--resume` replaces it. */
-  async *all(): AsyncGenerator<SavedStudy> {
-    const relocationAt = this.#moves.known();
+  /**
+   * Yields the studies one at a time. A damaged file is skipped, and the next `--resume` replaces it.
+   *
+   * @param job The job whose moves apply to their paths.
+   */
+  async *all(job: JobId): AsyncGenerator<SavedStudy> {
+    const relocate = relocationOf(this.#records.notesOn(job).moves);
     for (const name of await namesIn(this.#folder)) {
       if (!name.endsWith(".json")) continue;
       try {
         const text = await Deno.readTextFile(join(this.#folder, name));
         const study = decodeJson(text, savedStudySchema);
         if (!study.ok) continue;
-        const relocate = relocationAt(study.value.saved_at_ms);
         const videos = relocate && study.value.videos.map(({ name, stem, exported }) => (
           {
             name: relocate(name),

@@ -15,14 +15,13 @@ import { isMisnamed } from "../../os/misnamed_file.ts";
 import { parentJobId, TASKS_MAX } from "../../protocol/job/task.ts";
 import { type BatchPlan, prepareInput } from "../../planning/job_plan.ts";
 import { exportStems, resultStems } from "../../planning/result_stems.ts";
-import { isOldJob, oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, RoomConnection } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import { type Destination, findEarlierTrackings } from "../follow/earlier_trackings.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { StudyState } from "../study/study_state.ts";
-import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
+import { knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { readRunLog } from "../tasks/run_log.ts";
 import { partialStudyWarnings, supersededFiles } from "./current_exports.ts";
 import { checkFinished, type FinishedVideo } from "./finished_videos.ts";
@@ -145,8 +144,7 @@ async function scanFiles(
       );
     }
     const run = submitted.has(place.stem) ? undefined : lastRuns.get(outputFolder);
-    const earlier = submitted.get(place.stem) ??
-      (run?.room_id === room.roomId ? oldBatchEntry(run) : undefined);
+    const earlier = submitted.get(place.stem);
     // A misnamed video fails when its turn comes.
     const { size: bytes, isFile } = isMisnamed(file)
       ? { size: 0, isFile: false }
@@ -229,12 +227,12 @@ async function isPending(
   context: JobContext,
 ): Promise<boolean> {
   const { keeper, options: { signal } } = context;
-  const [task] = id === parentJobId(id) ? await findTasks(id, context) : knownTasks(id, keeper);
+  const [task] = knownTasks(id, keeper);
   if (task === undefined) return false;
   const state = taskState(task);
   if (state === "failed" || state === "cancelled") return false;
   if (wasStopped([task]) && fetchedRun(task.record) !== undefined) return false;
-  if (state !== "succeeded" && !isOldJob(task)) return true;
+  if (state !== "succeeded") return true;
   if (isClosedTask(task) && !countsDownloaded) return false;
   const sources = sourcesOf(task, keeper);
   const isKept = ({ worker }: RunSource) => keepersOf(task).includes(worker);

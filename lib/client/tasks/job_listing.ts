@@ -10,7 +10,7 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { jobAccess } from "../../protocol/member/job_access.ts";
 import { decodeNames } from "../../text/name_encoding.ts";
 import { seatsOf } from "../../protocol/worker/pool.ts";
-import { followedRuns, isOldJob } from "../compat/old_jobs.ts";
+import { followedRuns, isAdoptedTask } from "./unkept_job.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { refusalsIn } from "../local/refused_downloads.ts";
 import { activeRuns } from "../view/active_runs.ts";
@@ -165,7 +165,7 @@ export async function subscribedJobs(
   );
   const self = { client_id: keeper.session.peerId, pass: keeper.session.membership.pass };
   const tasks = keeper.jobIds.filter(isWanted).flatMap((id) => keeper.tasksOf(id))
-    .filter((task) => !isOldJob(task))
+    .filter((task) => !isAdoptedTask(task))
     .filter(({ info }) => !options.listsAsMember || jobAccess(info.owner, self) === "full");
   return jobViews({
     list: keeper.list,

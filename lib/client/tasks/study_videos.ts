@@ -124,7 +124,7 @@ async function findSaved(batch: Submission, store: LocalStore): Promise<SavedStu
   const role = batchRole(batch);
   const stems = new Set(batch.tasks.map(({ stem }) => stem));
   const latest = new Map<string, SavedStudy>();
-  for await (const study of store.studies.all()) {
+  for await (const study of store.studies.all(batch.job_id)) {
     // One folder may be both tracked and exported.
     if (!study.videos[0]?.exported !== !batch.tasks[0]?.is_export) continue;
     const isLater = study.job_id === batch.job_id || study.saved_at_ms >= batch.submitted_at_ms;

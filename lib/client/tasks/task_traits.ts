@@ -3,7 +3,7 @@
 import type { JobId } from "../../base/id.ts";
 import { isFinished, type Task, taskState } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
-import { isOldJob } from "../compat/old_jobs.ts";
+import { isAdoptedTask } from "./unkept_job.ts";
 
 /** Returns whether these are the tasks of a whole batch. */
 export function isBatch(id: JobId, [first]: readonly Task[]): boolean {
@@ -17,7 +17,7 @@ export function isShard({ info }: Task): boolean {
 
 /** Returns whether a task gets another run if its worker is lost. */
 export function mayRestart(task: Task): boolean {
-  return task.info.runs_max > 1 && !isOldJob(task);
+  return task.info.runs_max > 1 && !isAdoptedTask(task);
 }
 
 /** Returns the IDs of tasks. */

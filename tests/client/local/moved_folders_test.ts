@@ -1,7 +1,7 @@
 /** Tests that a job's recorded paths follow its study, and that a vanished folder is reported. */
 
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
-import { existsSync, renameSync, rmSync } from "node:fs";
+import { cpSync, existsSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { checkVanishedFolders } from "../../../lib/client/follow/vanished_folder.ts";
 import type { JobId } from "../../../lib/base/id.ts";
@@ -130,4 +130,23 @@ test("two jobs that have used one folder each find their own", async (laptop, fi
   for (const job of [first, second, first]) {
     equal(await stemOf(laptop, job), at(`moved/${job === first ? "first" : "tracked"}/day1/a`));
   }
+});
+
+test(
+  "a job finds its results after another has taken their folder's name",
+  async (laptop, first) => {
+    renameSync(at("study/tracked"), at("study/first"));
+    const second = await submit(laptop, "day1/a", true, 2);
+    await laptop.tables(at("study"));
+    deepEqual(
+      [await stemOf(laptop, first), await stemOf(laptop, second)],
+      [at("study/first/day1/a"), at("study/tracked/day1/a")],
+    );
+  },
+);
+
+test("a job stays with its results after an export of their copy", async (laptop, job) => {
+  cpSync(at("study"), at("copy"), { recursive: true });
+  await laptop.tables(at("copy"));
+  equal(await stemOf(laptop, job), at("study/tracked/day1/a"));
 });

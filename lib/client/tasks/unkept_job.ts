@@ -1,7 +1,6 @@
 /**
- * Adapts a job of an earlier release to a job of one task, so that no other code has to know the
- * difference. Such a job has no task record. It is known from a local record of its run, or only to
- * its worker.
+ * Finds a job that has no journal here and no keeper in the room, and gives it a task in memory. Its
+ * worker may have kept the run for longer than the task, or have joined another room.
  */
 
 import { Failure } from "../../base/failure.ts";
@@ -12,7 +11,6 @@ import type { ProgressWatcher } from "../../remote/run/event.ts";
 import { holderOf, newestRunIn, waitingJob } from "../../remote/run/queue_status.ts";
 import { linkedEvent } from "../../remote/run/worker_session.ts";
 import { EMPTY_RECORD, mergeRecords, runChange, type Task } from "../../keeper/core/task_record.ts";
-import { headerOf } from "../../keeper/task_order.ts";
 import { systemClock } from "../../os/clock.ts";
 import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
 import { parentJobId, type Run, type TaskInfo } from "../../protocol/job/task.ts";
@@ -25,34 +23,15 @@ import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { FollowedLocalTask, LocalTask, SavedRun } from "../local/local_tasks.ts";
 import { missingJobFailure, type WorkerRefusal } from "../view/missing_job.ts";
-import type { SubmittedTask } from "../../results/submission_record.ts";
 import type { TaskView } from "../view/task_view.ts";
 
-/** The `kind` of a task that represents an old job, whose real kind is unknown. */
-const OLD_KIND = "";
+/** The `kind` of an adopted task, whose real kind is unknown. */
+const ADOPTED_KIND = "";
 const GRACE_MS = 30 * SECOND_MS;
 
-/** Returns whether a task was synthesized by {@linkcode adoptOldJob}. */
-export function isOldJob({ info }: Task): boolean {
-  return info.kind === OLD_KIND;
-}
-
-/** Starts a journal for a job whose signed order and newest run an earlier release has saved. */
-export async function importOldCopy(
-  id: JobId,
-  { keeper, store, options }: JobContext,
-): Promise<void> {
-  if (keeper.store.hasJournal(id)) return;
-  const copy = await keeper.store.copy(id);
-  const { run: known } = await store.tasks.read(id);
-  if (copy === undefined || known?.room_id !== options.room.roomId) return;
-  const { job_id, worker, started_at_ms: at_ms, room_id, heard } = known;
-  const header = headerOf(copy.info.spec, room_id, at_ms);
-  const run = runChange({ number: runNumberOf(job_id), worker, at_ms });
-  copy.recall(heard.epochs);
-  keeper.store.describe(header);
-  keeper.store.save({ info: header.info, record: mergeRecords(EMPTY_RECORD, run) });
-  keeper.store.flush();
+/** Returns whether a task was made by {@linkcode adoptUnkeptJob}. */
+export function isAdoptedTask({ info }: Task): boolean {
+  return info.kind === ADOPTED_KIND;
 }
 
 /**
@@ -62,7 +41,7 @@ export async function importOldCopy(
  * @param watch Receives a `linked` event for each worker that denies having the job.
  * @throws {Failure} If no worker of this room has the job, or it is someone else's.
  */
-export async function adoptOldJob(
+export async function adoptUnkeptJob(
   id: JobId,
   context: JobContext,
   watch?: ProgressWatcher,
@@ -116,19 +95,6 @@ export function followedRuns(
   });
 }
 
-/** Returns the entry for a video of a batch, which earlier releases sent as a job of its own. */
-export function oldBatchEntry(record: SavedRun): SubmittedTask {
-  const { job_id, output_folder, package: input = output_folder, request_sha256 } = record;
-  return {
-    id: jobOfRunId(job_id),
-    name: input,
-    package: input,
-    output_folder,
-    stem: output_folder.replace(/\.predictions$/, ""),
-    ...(request_sha256 && { request_sha256 }),
-  };
-}
-
 function adopt(
   run: Pick<SavedRun, "job_id" | "worker" | "started_at_ms"> & Partial<SavedRun>,
   { keeper, options: { room } }: JobContext,
@@ -141,7 +107,7 @@ function adopt(
   const info: TaskInfo = {
     id,
     owner: { client_id: peerId, ...(pass && { pass: shownPass(pass) }) },
-    kind: OLD_KIND,
+    kind: ADOPTED_KIND,
     name: run.run_name ?? id,
     run_name: run.run_name ?? id,
     count: 1,
