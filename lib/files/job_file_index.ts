@@ -44,27 +44,31 @@ export async function indexJobFiles<Summary>(
   return summaries;
 }
 
-/**
- * Returns a function that gives the stamp of each job's file, in a folder whose own stamp changes with
- * each of them. It returns the same map for as long as the folder itself is unchanged.
- */
-export function watchedFileStamps(folder: string, ending: string): () => JobStamps {
-  let last: { readonly stamp: string | undefined; readonly stamps: JobStamps } | undefined;
+/** Returns a function that calls `read` again only if the folder's own stamp has changed. */
+export function untilFolderChanges<Value>(folder: string, read: () => Value): () => Value {
+  let last: { readonly stamp: string | undefined; readonly value: Value } | undefined;
   return () => {
     const stamp = fileStampSync(folder);
-    if (stamp === undefined || last?.stamp !== stamp) {
-      last = { stamp, stamps: jobFileStamps(folder, ending) };
-    }
-    return last.stamps;
+    if (stamp === undefined || last?.stamp !== stamp) last = { stamp, value: read() };
+    return last.value;
   };
 }
 
 /** Returns the current stamps of the files whose names are an ID and `ending`. */
-export function jobFileStamps(folder: string, ending: string): JobStamps {
+export function jobFileStamps(
+  folder: string,
+  ending: string,
+  ids = jobFileIds(folder, ending),
+): JobStamps {
   const stamps = new Map<JobId, string | undefined>();
-  for (const name of namesInSync(folder)) {
-    const id = name.slice(0, -ending.length);
-    if (name.endsWith(ending) && isJobId(id)) stamps.set(id, fileStampSync(folder + sep + name));
+  for (const id of ids) {
+    stamps.set(id, fileStampSync(folder + sep + id + ending));
   }
   return stamps;
+}
+
+/** Returns the IDs in the names of those files. */
+export function jobFileIds(folder: string, ending: string): JobId[] {
+  return namesInSync(folder).filter((name) => name.endsWith(ending))
+    .map((name) => name.slice(0, -ending.length)).filter(isJobId);
 }

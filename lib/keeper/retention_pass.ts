@@ -103,11 +103,11 @@ export async function reviewWorkerFolder(
   const keepDays = running?.keepDays ?? SPARE_DAYS;
   const items = await storage.items();
   const files = await filesIn(folder, TASK_FOLDERS);
-  const keeper = running?.keeper ?? await readTasks(folder);
+  const keeper = running?.keeper ?? readTasks(folder);
   const index = indexTasks(keeper);
   // A pool keeps the tasks that its workers have run.
   const isPooled = running === undefined && basename(dirname(folder)) === "workers";
-  const pool = isPooled && indexTasks(await readTasks(dirname(dirname(folder))));
+  const pool = isPooled && indexTasks(readTasks(dirname(dirname(folder))));
   const awaitedRuns = pool ? index.awaitedRuns.union(pool.awaitedRuns) : index.awaitedRuns;
   const stored = items.map((item) =>
     isSuperseded(item, index) || pool && isSuperseded(item, pool)
@@ -185,7 +185,7 @@ export async function reviewClientFolder(
   const historyPaths = new Set(history.map(({ path }) => path));
   const taskFiles = files.filter(({ path }) => !historyPaths.has(path));
   const wanted = taskFiles.filter((file) => isOld(file) || (needsKinds && file.type === "copy"));
-  const index = indexTasks(await readTasks(folder, await jobsToRead(folder, taskFiles, wanted)));
+  const index = indexTasks(readTasks(folder, await jobsToRead(folder, taskFiles, wanted)));
   const caches = await filesIn(folder, AGED_FOLDERS);
   const due = dueOnLaptop({ taskFiles, history, caches }, index, nowMs);
   return [...files, ...caches].map((file) => {
@@ -286,10 +286,10 @@ function idOf(name: string): JobId | undefined {
   return isJobId(id) ? id : undefined;
 }
 
-async function readTasks(folder: string, jobIds?: readonly JobId[]): Promise<KeptTasks> {
+function readTasks(folder: string, jobIds?: readonly JobId[]): KeptTasks {
   // The keeper that owns the folder reports damaged lines.
   const store = new TaskStore(folder, { write() {} });
-  const tasks = (jobIds ?? await store.jobIds()).flatMap((jobId) => store.read(jobId));
+  const tasks = (jobIds ?? store.jobIds()).flatMap((jobId) => store.read(jobId));
   return { tasks, runId: (id, run) => store.runId(id, run) };
 }
 

@@ -26,7 +26,7 @@ export interface RecoveryParts {
  */
 export async function recoverTasks(parts: RecoveryParts): Promise<void> {
   const { store, keeper } = parts;
-  for (const jobId of await store.jobIds()) {
+  for (const jobId of store.jobIds()) {
     for (const task of store.read(jobId)) await loadTask(task, parts);
   }
   for (const { name } of await store.folders()) {

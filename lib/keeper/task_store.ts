@@ -4,17 +4,18 @@
  */
 
 import { statSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../base/error_message.ts";
-import { isJobId, type JobId } from "../base/id.ts";
+import type { JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { withSharedParts } from "../base/shared_parts.ts";
 import { type Instant, msBetween } from "../base/time.ts";
+import { jobFileIds } from "../files/job_file_index.ts";
 import { systemClock } from "../os/clock.ts";
 import { mayExistSync } from "../os/disk/existence.ts";
 import { readAtSync } from "../os/file_bytes.ts";
-import { datedEntries, namesIn, removeTree } from "../os/folder_content.ts";
+import { datedEntries, removeTree } from "../os/folder_content.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
 import { appendFlushedSync } from "../os/platform/flushing.ts";
 import { kindTraits } from "../protocol/job/job_kind.ts";
@@ -113,9 +114,8 @@ export class TaskStore {
   }
 
   /** Returns the jobs that have a journal. */
-  async jobIds(): Promise<JobId[]> {
-    return (await namesIn(this.#journals)).map((name) => basename(name, JOURNAL_ENDING))
-      .filter(isJobId);
+  jobIds(): JobId[] {
+    return jobFileIds(this.#journals, JOURNAL_ENDING);
   }
 
   /** Returns the tasks of a job that have changed on disk since the last call. */

@@ -6,8 +6,16 @@
 import { join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
-import { indexJobFiles, type JobStamps, watchedFileStamps } from "../files/job_file_index.ts";
+import { memoized } from "../base/memoized.ts";
+import {
+  indexJobFiles,
+  jobFileIds,
+  jobFileStamps,
+  type JobStamps,
+  untilFolderChanges,
+} from "../files/job_file_index.ts";
 import { cacheFormat, StampedCache } from "../files/stamped_cache.ts";
+import { fileStampSync } from "../os/disk/file_stamp.ts";
 import { writeWholeSync } from "../os/disk/whole_file.ts";
 import { readAtSync } from "../os/file_bytes.ts";
 import { unlessMissingSync } from "../os/folder_content.ts";
@@ -51,7 +59,9 @@ export class JobRecords {
   /** The folder of the jobs. */
   readonly folder: string;
   readonly #records: string;
+  readonly #ids: () => JobId[];
   readonly #stamps: () => JobStamps;
+  readonly #stampReader: () => (jobId: JobId) => string | undefined;
   readonly #summaries: StampedCache<RecordSummary>;
   /** The most recently used comes last. */
   readonly #loaded = new Map<JobId, LoadedRecord>();
@@ -61,7 +71,15 @@ export class JobRecords {
   constructor(jobsFolder: string) {
     this.folder = jobsFolder;
     this.#records = join(jobsFolder, RECORDS_FOLDER);
-    this.#stamps = watchedFileStamps(this.#records, ENDING);
+    this.#ids = untilFolderChanges(this.#records, () => jobFileIds(this.#records, ENDING));
+    this.#stamps = untilFolderChanges(
+      this.#records,
+      () => jobFileStamps(this.#records, ENDING, this.#ids()),
+    );
+    this.#stampReader = untilFolderChanges(
+      this.#records,
+      () => memoized((id: JobId) => fileStampSync(this.#pathOf(id))),
+    );
     this.#summaries = new StampedCache(jobsFolder, SUMMARIES);
   }
 
@@ -105,6 +123,12 @@ export class JobRecords {
     return this.#stamps();
   }
 
+  /** Returns a function that gives the stamp of one job's record, without listing the others. */
+  stampReader(): (jobId: JobId) => string | undefined {
+    this.#convert();
+    return this.#stampReader();
+  }
+
   /** Returns a summary of each record. Only those that have changed are read. */
   summaries(onUnreadable: (reason: string) => void): Promise<Map<JobId, RecordSummary>> {
     for (const fault of this.#convert().values()) onUnreadable(fault);
@@ -126,8 +150,7 @@ export class JobRecords {
     onUnreadable: (reason: string) => void,
     isWanted: (jobId: JobId) => boolean,
   ): Generator<[JobId, JobNotes]> {
-    for (const jobId of new Set([...this.stamps().keys(), ...this.#convert().keys()])) {
-      if (!isWanted(jobId)) continue;
+    for (const jobId of new Set([...this.#convert().keys(), ...this.#ids()].filter(isWanted))) {
       try {
         yield [jobId, this.read(jobId)];
       } catch (error) {

@@ -6,9 +6,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
-import { CACHE_FOLDER } from "../../lib/files/stamped_cache.ts";
 import { STAMP_TICK_MS } from "../../lib/os/disk/file_stamp.ts";
-import { removeTree } from "../../lib/os/folder_content.ts";
 import { QUALITY_TABLE } from "../../lib/sleap/runner/result_files.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import { startDashboard } from "../../tests/suites/system/harness/dashboard.ts";
@@ -21,6 +19,7 @@ import { childrenProcessorMs, processorMs } from "./lab/processor_time.ts";
 import { FRAMES_PER_VIDEO, writeWidePackage } from "./lab/wide_package.ts";
 
 const VIDEOS_PER_JOB = 10;
+const REPEATS = 3;
 const LIMIT_MS = 5 * MINUTE_MS;
 /** Time for the garbage collection that follows loading the jobs. */
 const SETTLE_MS = 15 * SECOND_MS;
@@ -53,7 +52,8 @@ export const bench: Bench = {
     for (let round = 1; round <= rounds; round++) {
       await using stage = await Stage.open({ bin });
       const scene = await runRealBatch(stage);
-      for await (const measured of lookups(scene, sized(5_000))) yield { round, ...measured };
+      const sizes = [25, 2_500, 25_000].map((full) => Math.max(1, sized(full)));
+      for await (const measured of lookups(scene, sizes)) yield { round, ...measured };
       yield { round, ...await idleDashboard(scene, sized(500)) };
       yield { round, ...await resume(scene, sized(10_000)) };
       for (const videos of [200, 2_000]) yield { round, ...await dryRun(stage, sized(videos)) };
@@ -75,39 +75,33 @@ async function runRealBatch(stage: Stage): Promise<Scene> {
   return { stage, tracker, real: { project, jobsFolder: join(project, "new", "jobs"), jobId } };
 }
 
-/** Each command runs first without any cache, as after an upgrade, and then again. */
-async function* lookups({ stage, real }: Scene, jobs: number): AsyncGenerator<Measurement> {
-  const jobsFolder = copyLaptop(stage, "old");
-  writePastJobs(real, jobsFolder, { jobs, videos: VIDEOS_PER_JOB });
+/** Each command first fills its caches, as after an upgrade. The laptops then take turns. */
+async function* lookups({ stage, real }: Scene, sizes: number[]): AsyncGenerator<Measurement> {
+  for (const jobs of sizes) {
+    writePastJobs(real, copyLaptop(stage, `past${jobs}`), { jobs, videos: 1 });
+  }
   await ageFiles();
-  const ids = [real.jobId, ...Array.from({ length: jobs }, (_, at) => pastJobId(at + 1))];
-  const lists = (count: number) => (text: string) =>
-    deepEqual(text.match(/^job-\w+(?= +done )/gm), ids.slice(0, count));
-  const checks = {
-    "jobs --limit 5": lists(5),
-    "jobs": lists(ids.length),
-    "status": lists(5),
-    "track videos/first.mp4 --model latest --dry-run": (text: string) => {
-      match(text, /models\/mice/);
-      // The output names no past job, but the search for trainings leaves a summary of each.
-      const index = Deno.readTextFileSync(join(jobsFolder, CACHE_FOLDER, "submitted.all.jsonl"));
-      deepEqual(new Set(index.match(/job-\w+/g)), new Set(ids));
-    },
+  const newest = new RegExp(real.jobId);
+  const commands = {
+    "models": /mice/,
+    "jobs --limit 20": new RegExp(pastJobId(1)),
+    "status": newest,
+    "why": newest,
+    "results": /videos.predictions/,
+    "track videos/first.mp4 --model latest --dry-run": /models.mice/,
   };
-  for (const [command, check] of Object.entries(checks)) {
-    const run = (laptop: string) => timed(stage, laptop, command.split(" "));
-    await removeTree(join(jobsFolder, CACHE_FOLDER));
-    const fresh = await run("new");
-    const first = await run("old");
-    const again = await run("old");
-    for (const { text } of [first, again]) check(text);
-    yield {
-      command,
-      past_jobs: jobs,
-      new_laptop_cpu_s: fresh.cpuS,
-      first_cpu_s: first.cpuS,
-      repeated_cpu_s: again.cpuS,
-    };
+  for (const [command, expected] of Object.entries(commands)) {
+    const times = new Map(sizes.map((jobs) => [jobs, Array.of<number>()]));
+    for (let turn = 0; turn <= REPEATS; turn++) {
+      for (const [jobs, own] of times) {
+        const { text, cpuS } = await timed(stage, `past${jobs}`, command.split(" "));
+        match(text, expected);
+        own.push(cpuS);
+      }
+    }
+    for (const [past_jobs, [first_cpu_s = NaN, ...others]] of times) {
+      yield { command, past_jobs, first_cpu_s, repeated_cpu_s: Math.min(...others) };
+    }
   }
 }
 

@@ -9,7 +9,8 @@ import { withFolder } from "../support/condition.ts";
 import { spyOn } from "../support/file_reads.ts";
 
 const JOB = jobIdSchema.parse("job-abcdefghijkl");
-const [FIRST, SECOND] = [`${JOB}t1`, `${JOB}t2`];
+const FIRST = `${JOB}t1`;
+const SECOND = `${JOB}t2`;
 const CHANGED_AT = new Date("2026-05-01");
 
 const HEADER = {

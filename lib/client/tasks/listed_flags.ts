@@ -12,8 +12,6 @@ import { measuredIds, withFlags } from "../view/flagged_view.ts";
 import { isActive, type JobView } from "../view/task_view.ts";
 import { subscribeToJobs } from "./job_tasks.ts";
 
-/** The stamp of a job without a record. */
-const NO_RECORD = "";
 /** How long a list waits for flags that it has not seen before. Lower: a first list lacks more. */
 const WAIT_MS = 3 * SECOND_MS;
 /** Higher: a list is slower to show a new flag; lower: a long batch is read again and again. */
@@ -69,8 +67,7 @@ export class ListedFlags {
 
   async #withSaved(jobs: readonly JobView[]): Promise<FlaggedJob[]> {
     const { records } = this.#room.store;
-    const stamps = records.stamps();
-    const stampOf = (id: JobId) => stamps.has(id) ? stamps.get(id) : NO_RECORD;
+    const stampOf = records.stampReader();
     const saved = new Map<JobId, TaskFlags>();
     const all: FlaggedJob[] = [];
     for (const job of jobs) {

@@ -51,6 +51,16 @@ export function lockFile(path: string, options: LockOptions = {}): Promise<FileL
   return acquire(path, options, (file) => file.lock(!options.isShared));
 }
 
+/** Locks a file until it is closed, unless another lock is in the way. Without locks, none is. */
+export function tryLockOpenFileSync(file: Deno.FsFile): boolean {
+  try {
+    return file.tryLockSync(true);
+  } catch (error) {
+    if (isSystemError(error, "no_locks")) return true;
+    throw error;
+  }
+}
+
 async function acquire(
   path: string,
   { isOptional = false, platform = PLATFORM, open = Deno.open }: LockOptions,

@@ -14,7 +14,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { namesInSync, unlessMissingSync } from "../../os/folder_content.ts";
-import { isSystemError } from "../../os/platform/platform.ts";
+import { tryLockOpenFileSync } from "../../os/platform/file_lock.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { submissionHeaderSchema, submittedTaskSchema } from "../submission_record.ts";
@@ -81,7 +81,7 @@ export function convertOldFiles(
       using lock = unlessMissingSync(() =>
         Deno.openSync(join(jobsFolder, "tasks", `${jobId}.lock`), { write: true })
       );
-      const isUnused = lock === undefined || takeLock(lock);
+      const isUnused = lock === undefined || tryLockOpenFileSync(lock);
       // Another command may be converting them too.
       const found = own.flatMap((file) => unlessMissingSync(() => readOldFile(file)) ?? []);
       const changedAt = new Date(found.reduce((last, { atMs }) => Math.max(last, atMs), 0));
@@ -92,16 +92,6 @@ export function convertOldFiles(
     }
   }
   return faults;
-}
-
-/** Returns whether the lock was free. On a file system without locks, it always is. */
-function takeLock(file: Deno.FsFile): boolean {
-  try {
-    return file.tryLockSync(true);
-  } catch (error) {
-    if (isSystemError(error, "no_locks")) return true;
-    throw error;
-  }
 }
 
 function withOrigin(line: RecordLine): RecordLine {
