@@ -29,7 +29,6 @@ const runSchema = runNotesSchema.pick({
   worker: true,
   run_name: true,
   package: true,
-  output_folder: true,
   started_at_ms: true,
   standing: true,
 }).extend({ isTraining: z.boolean(), isDownloaded: z.boolean() });

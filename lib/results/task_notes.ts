@@ -8,7 +8,7 @@ import type { JobId } from "../base/id.ts";
 import { withSharedParts } from "../base/shared_parts.ts";
 import { manifestSchema } from "../protocol/job/manifest.ts";
 import { recordedStatusSchema, savedProgressSchema } from "../protocol/job/saved_progress.ts";
-import { jobIdSchema, peerIdSchema, roomIdSchema, sha256Schema } from "../protocol/name/name.ts";
+import { jobIdSchema, peerIdSchema, roomIdSchema } from "../protocol/name/name.ts";
 import { QUALITY_FLAG_KINDS } from "../sleap/quality/video_quality.ts";
 import { requestFactsSchema, workerFactsSchema } from "./provenance.ts";
 import { resultLayoutSchema } from "./result_layout.ts";
@@ -31,8 +31,6 @@ export const runNotesSchema = z.object({
   output_folder: z.string().max(4_096),
   /** The arrangement of the results in a shared folder. Absent if the folder is the job's own. */
   layout: resultLayoutSchema.exactOptional(),
-  /** From `requestDigest`. Absent in older records. */
-  request_sha256: sha256Schema.exactOptional(),
   /** For the provenance record of its results. Older records have neither. */
   request_facts: requestFactsSchema.exactOptional(),
   worker_facts: workerFactsSchema.exactOptional(),

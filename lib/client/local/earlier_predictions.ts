@@ -2,13 +2,7 @@
 
 import { basename, dirname } from "node:path";
 import { badInput, UsageError } from "../../base/usage_error.ts";
-import {
-  describeInputs,
-  type JobRequest,
-  type OriginalJob,
-  packagePlace,
-  requestDigest,
-} from "../../remote/run/job_request.ts";
+import { type JobRequest, type OriginalJob, packagePlace } from "../../remote/run/job_request.ts";
 import { provenancePathOf } from "../../sleap/runner/result_files.ts";
 import { readProvenance, type RequestInfo } from "../../results/provenance.ts";
 import {
@@ -25,7 +19,6 @@ import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { exportCommand } from "../view/export_command.ts";
 import type { NamedModel } from "../view/job_names.ts";
 import type { KnownPrediction, KnownPredictions } from "./known_predictions.ts";
-import type { SavedRun } from "./local_tasks.ts";
 
 /** How the job that has made predictions of an input differs from the one that would now. */
 interface JobChange {
@@ -74,7 +67,6 @@ export class EarlierPredictions implements AsyncDisposable {
    * Returns `undefined` if a record proves that `request` made the file, or a note if the file was
    * edited since, and only its record and its video are known to be right.
    *
-   * @param lastJob The last job that this computer sent for that destination.
    * @param askWorkers Returns the digest of the videos that only workers have, if any can tell.
    * @throws {OutdatedPredictions} If only its model or its options differ.
    * @throws {UsageError} If the file was made from something else, or nothing says from what.
@@ -82,7 +74,6 @@ export class EarlierPredictions implements AsyncDisposable {
   async verify(
     predictions: string,
     request: JobRequest,
-    lastJob?: SavedRun,
     askWorkers?: () => Promise<string | undefined>,
   ): Promise<string | undefined> {
     const job: OriginalJob = request.original ?? request;
@@ -96,28 +87,13 @@ export class EarlierPredictions implements AsyncDisposable {
       "sha256",
       async () => (await digestFile(predictions)).sha256,
     );
-    const isListed = (files: readonly { sha256: string }[] = []) =>
-      files.some((file) => file.sha256 === sha256);
     const recordPath = provenancePathOf(predictions);
     const record = await readProvenance(recordPath);
-    const maker = isListed(lastJob?.saved?.files) ? lastJob : undefined;
-    const info = maker?.request_facts ?? record?.request;
+    const info = record?.request;
     if (info === undefined) {
-      if (maker?.package !== undefined && maker.package !== input) {
-        throw mismatch(`was made from ${maker.package}`);
-      }
-      // With external videos this digest also depends on how they reached the worker.
-      if (maker?.request_sha256 === undefined || job.videos?.length) {
-        throw mismatch(
-          "has no provenance record, so its model and options are unknown",
-          `Put ${basename(recordPath)} back beside it, move it away, or choose another --output.`,
-        );
-      }
-      if (maker.request_sha256 === requestDigest(request, await describeInputs(request))) {
-        return undefined;
-      }
       throw mismatch(
-        "was made from an earlier version of that file, or with another model or options",
+        "has no provenance record, so its model and options are unknown",
+        `Put ${basename(recordPath)} back beside it, move it away, or choose another --output.`,
       );
     }
     const difference = await this.#comparison.difference(info, job);
@@ -148,7 +124,7 @@ export class EarlierPredictions implements AsyncDisposable {
         )
         : mismatch(`was made from a different video on a worker's storage (such as ${remote})`);
     }
-    if (maker?.request_facts || isListed(record?.results)) {
+    if (record?.results.some((file) => file.sha256 === sha256)) {
       const isUnchecked = askWorkers && remote !== undefined && recorded === undefined;
       return isUnchecked
         ? `Keeping ${predictions}. Its record lacks the content of ${remote}, so that was not checked.`
@@ -164,7 +140,7 @@ export class EarlierPredictions implements AsyncDisposable {
       ...[...info.inputs.files, ...info.videos.files].map(({ path }) => path),
       ...(job.videos ?? []).filter(({ local }) => !local).map(({ files }) => files[0]),
     ];
-    if (maker === undefined && !named.some((video) => local.find(video) ?? known.includes(video))) {
+    if (!named.some((video) => local.find(video) ?? known.includes(video))) {
       throw mismatch(`refers to ${named[0] ?? "no video"}`);
     }
     return `Keeping ${predictions}, which was edited after it was downloaded`;

@@ -24,7 +24,6 @@ import { TaskStore } from "../../keeper/task_store.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { JobRecords } from "../../results/job_records.ts";
-import type { RunOutline } from "../../results/record_summary.ts";
 import { downloadPlace, type RunNotes } from "../../results/task_notes.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import { ExportPlace } from "./export_place.ts";
@@ -153,12 +152,9 @@ export class LocalTasks {
     }).toArray().sort((one, other) => other.run.started_at_ms - one.run.started_at_ms);
   }
 
-  /** Returns the runs whose outline matches, newest first. */
-  async runsWhere(
-    matches: (run: RunOutline) => boolean,
-    onUnreadable: (reason: string) => void,
-  ): Promise<SavedRun[]> {
-    return (await this.#records.runOutlines(onUnreadable)).filter(matches)
+  /** Returns the runs of trainings, newest first. */
+  async trainingRuns(onUnreadable: (reason: string) => void): Promise<SavedRun[]> {
+    return (await this.#records.runOutlines(onUnreadable)).filter(({ isTraining }) => isTraining)
       .flatMap(({ job_id }) => this.#records.notesOn(job_id).run ?? []).map(savedRun);
   }
 

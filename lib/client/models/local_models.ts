@@ -173,7 +173,7 @@ export class LocalModels {
   async #roots(project: string | undefined): Promise<Set<string>> {
     const projects = new Set(project === undefined ? [] : [project]);
     const roots = new Set<string>();
-    const runs = await this.#store.tasks.runsWhere(({ isTraining }) => isTraining, this.#warn);
+    const runs = await this.#store.tasks.trainingRuns(this.#warn);
     for (const { folder, layout } of runs.flatMap(({ saved }) => saved ?? [])) {
       if (layout === undefined && isWithin(project ?? folder, folder)) roots.add(folder);
       if (layout !== undefined && project === undefined) projects.add(folder);

@@ -94,11 +94,6 @@ async function scanFiles(
   const { isExportOnly } = plan.tracking;
   const stems = (isExportOnly ? exportStems : resultStems)(files, description.output, subfolders);
   const destinations = new Set(stems.map((stem) => dirname(stem)));
-  const runs = await store.tasks.runsWhere(
-    ({ output_folder }) => destinations.has(dirname(output_folder)),
-    context.tell,
-  );
-  const lastRuns = new Map(runs.toReversed().map((run) => [run.output_folder, run]));
   const submissions = await store.submissionsWhere(
     ({ folders }) => folders.some((folder) => destinations.has(folder)),
     context.tell,
@@ -129,7 +124,7 @@ async function scanFiles(
   for await (const [index, file] of withScanProgress(files, signal, report)) {
     const place = exportPlaces[index] ?? latestPlace(new VideoPlace(stems[index] ?? file), taken);
     if (skipped.has(place.stem)) continue;
-    const { predictions, folder: outputFolder } = place;
+    const { predictions } = place;
     const corrected = superseded?.get(predictions);
     if (corrected !== undefined) {
       context.tell(
@@ -143,13 +138,12 @@ async function scanFiles(
         `The predictions for ${file} would replace the input ${input}. Choose another --output.`,
       );
     }
-    const run = submitted.has(place.stem) ? undefined : lastRuns.get(outputFolder);
     const earlier = submitted.get(place.stem);
     // A misnamed video fails when its turn comes.
     const { size: bytes, isFile } = isMisnamed(file)
       ? { size: 0, isFile: false }
       : Deno.statSync(file);
-    const video = { file, isFile, subfolder: subfolders?.[index], bytes, place, earlier, run };
+    const video = { file, isFile, subfolder: subfolders?.[index], bytes, place, earlier };
     videos.push(video);
     if (isExportOnly ? pathExistsSync(place.record) : place.hasPredictionsSync()) {
       finished.push(video);

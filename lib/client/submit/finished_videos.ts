@@ -17,7 +17,6 @@ import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { EarlierPredictions, OutdatedPredictions } from "../local/earlier_predictions.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
-import type { SavedRun } from "../local/local_tasks.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import type { StudyState } from "../study/study_state.ts";
 import { hasCurrentExports } from "./current_exports.ts";
@@ -29,8 +28,6 @@ export interface FinishedVideo {
   readonly file: string;
   readonly isFile: boolean;
   readonly place: VideoPlace;
-  /** The last job that this computer sent for that destination, unless it was a batch. */
-  readonly run: SavedRun | undefined;
 }
 
 /** The job of any plain video, and the stamp of its models and options. */
@@ -112,7 +109,7 @@ function keptText(files: readonly string[]): string {
 }
 
 async function verify(
-  { file, place: { predictions, folder: outputFolder }, run }: FinishedVideo,
+  { file, place: { predictions, folder: outputFolder } }: FinishedVideo,
   plan: BatchPlan,
   { earlier, options }: { readonly earlier: EarlierPredictions; readonly options: LinkedOptions },
   common: CommonJob | undefined,
@@ -126,7 +123,6 @@ async function verify(
     return await earlier.verify(
       predictions,
       requestOf(job),
-      run,
       readsWorkerVideos ? askWorkers : undefined,
     );
   }
@@ -140,8 +136,8 @@ async function verify(
 }
 
 /** Such videos refer to no other files, so their jobs differ only in their path and name. */
-function isPlain({ file, isFile, run }: FinishedVideo): boolean {
-  return run === undefined && FOLDER_VIDEO.test(file) && isFile;
+function isPlain({ file, isFile }: FinishedVideo): boolean {
+  return FOLDER_VIDEO.test(file) && isFile;
 }
 
 function jobStamp(job: PreparedJob): string | undefined {

@@ -88,7 +88,7 @@ Deno.test("earlier predictions are checked by content", (test) =>
           `${path}.provenance.json`,
           JSON.stringify({ ...record, request: facts }),
         );
-        return await earlier.verify(path, remote, undefined, () => Promise.resolve(current));
+        return await earlier.verify(path, remote, () => Promise.resolve(current));
       };
       equal(await verify("one", "one"), undefined);
       await rejects(verify("one", "two"), /different video on a worker's storage .*a\.mp4/);
