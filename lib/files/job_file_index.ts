@@ -12,9 +12,7 @@ export type JobStamps = ReadonlyMap<JobId, string | undefined>;
 
 /** The files of one kind. */
 export interface IndexedFiles<Summary> {
-  readonly folder: string;
-  /** What follows the job's ID in a file's name. */
-  readonly ending: string;
+  readonly stamps: JobStamps;
   readonly cache: StampedCache<Summary>;
   /** Reads a job's file. Returns `undefined` if it is empty or gone. */
   summarize(id: JobId): Promise<Summary | undefined> | Summary | undefined;
@@ -26,11 +24,11 @@ export interface IndexedFiles<Summary> {
  * @param onUnreadable Called for each file that cannot be summarized.
  */
 export async function indexJobFiles<Summary>(
-  { folder, ending, cache, summarize }: IndexedFiles<Summary>,
+  { stamps, cache, summarize }: IndexedFiles<Summary>,
   onUnreadable: (reason: string) => void,
 ): Promise<Map<JobId, Summary>> {
   const summaries = new Map<JobId, Summary>();
-  for (const [id, stamp] of jobFileStamps(folder, ending)) {
+  for (const [id, stamp] of stamps) {
     const cached = cache.get(id, stamp);
     try {
       const summary = cached ?? await summarize(id);
@@ -46,27 +44,31 @@ export async function indexJobFiles<Summary>(
   return summaries;
 }
 
-/**
- * Returns a function that gives the stamp of each job's file, in a folder whose files change only by
- * being replaced. It returns the same map for as long as the folder itself is unchanged.
- */
-export function replacedFileStamps(folder: string, ending: string): () => JobStamps {
-  let last: { readonly stamp: string | undefined; readonly stamps: JobStamps } | undefined;
+/** Returns a function that calls `read` again only if the folder's own stamp has changed. */
+export function untilFolderChanges<Value>(folder: string, read: () => Value): () => Value {
+  let last: { readonly stamp: string | undefined; readonly value: Value } | undefined;
   return () => {
     const stamp = fileStampSync(folder);
-    if (stamp === undefined || last?.stamp !== stamp) {
-      last = { stamp, stamps: jobFileStamps(folder, ending) };
-    }
-    return last.stamps;
+    if (stamp === undefined || last?.stamp !== stamp) last = { stamp, value: read() };
+    return last.value;
   };
 }
 
 /** Returns the current stamps of the files whose names are an ID and `ending`. */
-export function jobFileStamps(folder: string, ending: string): JobStamps {
+export function jobFileStamps(
+  folder: string,
+  ending: string,
+  ids = jobFileIds(folder, ending),
+): JobStamps {
   const stamps = new Map<JobId, string | undefined>();
-  for (const name of namesInSync(folder)) {
-    const id = name.slice(0, -ending.length);
-    if (name.endsWith(ending) && isJobId(id)) stamps.set(id, fileStampSync(folder + sep + name));
+  for (const id of ids) {
+    stamps.set(id, fileStampSync(folder + sep + id + ending));
   }
   return stamps;
+}
+
+/** Returns the IDs in the names of those files. */
+export function jobFileIds(folder: string, ending: string): JobId[] {
+  return namesInSync(folder).filter((name) => name.endsWith(ending))
+    .map((name) => name.slice(0, -ending.length)).filter(isJobId);
 }

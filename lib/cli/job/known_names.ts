@@ -3,7 +3,7 @@
 import { jobsFolderIn } from "../../client/jobs_folder.ts";
 import { LocalJobs } from "../../client/local_jobs.ts";
 import type { NamedJob } from "../../client/tasks/job_lookup.ts";
-import { stateLabel } from "../../client/view/task_view.ts";
+import { stateLabel } from "../../client/view/state_label.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { discoverWorkers } from "../../remote/room/discovery.ts";
@@ -45,8 +45,8 @@ export async function knownNames(
     );
   }
   const room = await askRoom(flags, quiet).catch(() => undefined);
-  const records = await stored.runs(quiet.err);
   if (room === undefined) {
+    const records = stored.runs(quiet.err);
     return new Map(records.map(({ worker }) => [workerArgument(worker), "used before"]));
   }
   const workers = room.workers.filter(({ status }) => status !== "left");

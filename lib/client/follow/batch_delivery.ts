@@ -14,7 +14,6 @@ import { parentJobId, taskNumber } from "../../protocol/job/task.ts";
 import { studyOf } from "../../planning/study.ts";
 import { joinCounts, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
-import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
 import { EarlierPredictions } from "../local/earlier_predictions.ts";
 import { ExportPlace, submittedPlace } from "../local/export_place.ts";
@@ -26,7 +25,7 @@ import type { FollowResult } from "../view/follow_result.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
 import { partialPredictionsIn, StoppedVideo } from "../view/partial_results.ts";
 import { readFindings } from "../view/prediction_accuracy.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { SubmittedTask } from "../../results/submission_record.ts";
 import { exportsAmong, makersOf, readPlacedVideos } from "./batch_quality.ts";
 import { reportBatch } from "./batch_report.ts";
 import type { Delivery } from "./delivery.ts";
@@ -269,7 +268,7 @@ export class BatchDelivery implements Delivery {
       hasReplaced: this.#hasReplaced,
     };
     const { videos, quality } = await reportBatch(this.#id, { videos: warned, placed, all }, table);
-    for (const id of this.#unassessed) await store.tasks.markAssessed(id);
+    store.tasks.markUnassessed(this.#unassessed, false);
     const jobId = this.#hasTasks ? this.#id : undefined;
     const makers = makersOf(all);
     const order = new Map(all.map(({ place }, at) => [place.predictions, at]));
@@ -314,7 +313,7 @@ export class BatchDelivery implements Delivery {
 
   #markUnassessed(id: JobId): void {
     if (!this.#observer.appendsQuality) return;
-    this.#context.store.tasks.markUnassessed(id);
+    this.#context.store.tasks.markUnassessed([id], true);
     this.#unassessed.push(id);
   }
 
@@ -368,9 +367,7 @@ export class BatchDelivery implements Delivery {
     const wanted = new Set(taskIds);
     const videos: VideoEntry[] = [];
     for (const jobId of new Set([this.#id, ...taskIds.map(parentJobId)])) {
-      const { run: old } = await store.tasks.read(jobId);
-      const entries = (await store.submission(jobId))?.tasks ?? (old ? [oldBatchEntry(old)] : []);
-      for (const entry of entries) {
+      for (const entry of (await store.submission(jobId))?.tasks ?? []) {
         const { id, name, stem = id, error } = entry;
         const isWanted = wanted.has(id) || (jobId === this.#id && error !== undefined);
         if (isWanted) videos.push({ id, name, entry, place: submittedPlace(entry, stem) });

@@ -15,14 +15,13 @@ import { isMisnamed } from "../../os/misnamed_file.ts";
 import { parentJobId, TASKS_MAX } from "../../protocol/job/task.ts";
 import { type BatchPlan, prepareInput } from "../../planning/job_plan.ts";
 import { exportStems, resultStems } from "../../planning/result_stems.ts";
-import { isOldJob, oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, RoomConnection } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import { type Destination, findEarlierTrackings } from "../follow/earlier_trackings.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { StudyState } from "../study/study_state.ts";
-import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
+import { knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { readRunLog } from "../tasks/run_log.ts";
 import { partialStudyWarnings, supersededFiles } from "./current_exports.ts";
 import { checkFinished, type FinishedVideo } from "./finished_videos.ts";
@@ -92,8 +91,6 @@ async function scanFiles(
 ): Promise<BatchVideo[]> {
   const { description, files, subfolders, context } = plan;
   const { room, signal } = options;
-  const runs = (await store.tasks.followed(context.tell)).map(({ run }) => run).toReversed();
-  const lastRuns = new Map(runs.map((run) => [run.output_folder, run]));
   const { isExportOnly } = plan.tracking;
   const stems = (isExportOnly ? exportStems : resultStems)(files, description.output, subfolders);
   const destinations = new Set(stems.map((stem) => dirname(stem)));
@@ -127,7 +124,7 @@ async function scanFiles(
   for await (const [index, file] of withScanProgress(files, signal, report)) {
     const place = exportPlaces[index] ?? latestPlace(new VideoPlace(stems[index] ?? file), taken);
     if (skipped.has(place.stem)) continue;
-    const { predictions, folder: outputFolder } = place;
+    const { predictions } = place;
     const corrected = superseded?.get(predictions);
     if (corrected !== undefined) {
       context.tell(
@@ -141,14 +138,12 @@ async function scanFiles(
         `The predictions for ${file} would replace the input ${input}. Choose another --output.`,
       );
     }
-    const run = submitted.has(place.stem) ? undefined : lastRuns.get(outputFolder);
-    const earlier = submitted.get(place.stem) ??
-      (run?.room_id === room.roomId ? oldBatchEntry(run) : undefined);
+    const earlier = submitted.get(place.stem);
     // A misnamed video fails when its turn comes.
     const { size: bytes, isFile } = isMisnamed(file)
       ? { size: 0, isFile: false }
       : Deno.statSync(file);
-    const video = { file, isFile, subfolder: subfolders?.[index], bytes, place, earlier, run };
+    const video = { file, isFile, subfolder: subfolders?.[index], bytes, place, earlier };
     videos.push(video);
     if (isExportOnly ? pathExistsSync(place.record) : place.hasPredictionsSync()) {
       finished.push(video);
@@ -226,12 +221,12 @@ async function isPending(
   context: JobContext,
 ): Promise<boolean> {
   const { keeper, options: { signal } } = context;
-  const [task] = id === parentJobId(id) ? await findTasks(id, context) : knownTasks(id, keeper);
+  const [task] = knownTasks(id, keeper);
   if (task === undefined) return false;
   const state = taskState(task);
   if (state === "failed" || state === "cancelled") return false;
   if (wasStopped([task]) && fetchedRun(task.record) !== undefined) return false;
-  if (state !== "succeeded" && !isOldJob(task)) return true;
+  if (state !== "succeeded") return true;
   if (isClosedTask(task) && !countsDownloaded) return false;
   const sources = sourcesOf(task, keeper);
   const isKept = ({ worker }: RunSource) => keepersOf(task).includes(worker);

@@ -7,7 +7,7 @@ import { systemClock } from "../../os/clock.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
-import type { TaskFlags } from "../local/saved_flags.ts";
+import { savedFlags, saveFlags, type TaskFlags } from "../local/saved_flags.ts";
 import { measuredIds, withFlags } from "../view/flagged_view.ts";
 import { isActive, type JobView } from "../view/task_view.ts";
 import { subscribeToJobs } from "./job_tasks.ts";
@@ -66,8 +66,8 @@ export class ListedFlags {
   }
 
   async #withSaved(jobs: readonly JobView[]): Promise<FlaggedJob[]> {
-    const { flags: store } = this.#room.store;
-    const stampOf = store.stamper();
+    const { records } = this.#room.store;
+    const stampOf = records.stampReader();
     const saved = new Map<JobId, TaskFlags>();
     const all: FlaggedJob[] = [];
     for (const job of jobs) {
@@ -76,7 +76,7 @@ export class ListedFlags {
         const id = parentJobId(job.jobId);
         const measured = measuredIds(job);
         if (measured.length > 0 && !saved.has(id)) {
-          await this.#logFailure(id, async () => saved.set(id, await store.read(id)));
+          await this.#logFailure(id, () => saved.set(id, savedFlags(records, id)));
         }
         const flags = saved.get(id);
         const lacksFlags = !isActive(job) && measured.some((task) => !flags?.has(task));
@@ -120,11 +120,11 @@ export class ListedFlags {
       await subscribeToJobs([id], context);
       return context;
     });
-    await store.flags.add(id, await quality.taskFlags({ signal }));
+    saveFlags(store.records, await quality.taskFlags({ signal }));
   }
 
   /** A list is still useful without the flags of one job. */
-  async #logFailure(id: JobId, work: () => Promise<unknown>): Promise<void> {
+  async #logFailure(id: JobId, work: () => unknown): Promise<void> {
     const { log, signal } = this.#room.options;
     try {
       await work();

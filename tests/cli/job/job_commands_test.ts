@@ -5,12 +5,13 @@ import { join } from "node:path";
 import type { JobView } from "../../../lib/client/view/task_view.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import { isJobId, isPeerId } from "../../../lib/base/id.ts";
+import { printFailure } from "../../../lib/cli/command/command.ts";
 import { enter } from "../../../lib/cli/dispatch.ts";
 import { Detachment } from "../../../lib/cli/job/detachment.ts";
 import { jobReport } from "../../../lib/cli/view/job_report.ts";
 import { jobLines } from "../../../lib/cli/view/job_table.ts";
 import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
-import { JobRecords } from "../../../lib/remote/run/job_records.ts";
+import { JobRecords } from "../../../lib/results/job_records.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { shownPath } from "../../../lib/os/shown_path.ts";
 import { widthOf } from "../../../lib/text/terminal_text.ts";
@@ -49,6 +50,27 @@ for (const command of ["follow", "cancel", "stop", "results"]) {
   });
 }
 
+Deno.test("cancel: one unknown name among many is refused, and so is no name", async () => {
+  const io = fakeIo({ env: { SLEAP_RTC_HOME: "no-such-folder" } });
+  const ids = [..."abcdefg"].map((letter) => `job-${letter.repeat(12)}`);
+  equal(await enter(["cancel", ...ids, "jab-1", JOB], io), 2);
+  match(io.errLines.join("\n"), /Job `jab-1` not found/);
+  equal(await enter(["cancel"], io), 2);
+  match(io.errLines.at(-2) ?? "", /argument/);
+});
+
+Deno.test("cancel: an error about one of several jobs names that job once", async () => {
+  const io = fakeIo();
+  for (const message of ["gpu-a has disconnected", `${JOB} has already failed`]) {
+    equal(await printFailure(new Failure("worker_lost", message), { json: true }, io, JOB), 7);
+  }
+  deepEqual(io.errLines, [
+    `Error: ${JOB}: gpu-a has disconnected`,
+    `Error: ${JOB} has already failed`,
+  ]);
+  deepEqual(io.outLines.map((line) => JSON.parse(line).job_id), [JOB, JOB]);
+});
+
 /** Only one test file may load the native addon. See `tests/net/link/webrtc_slow_test.ts`. */
 const WERIFT = ["--rtc", "werift"];
 
@@ -79,8 +101,7 @@ Deno.test("follow and results: intact downloaded results are reported without a 
     await Deno.mkdir(results);
     await Deno.writeTextFile(join(results, "best.ckpt"), "weights");
     const files = [{ path: "best.ckpt", ...await digestFile(join(results, "best.ckpt")) }];
-    new JobRecords(join(home, "jobs")).save({
-      version: 1,
+    new JobRecords(join(home, "jobs")).saveRun({
       job_id: JOB,
       room_id: roomOf("room12345"),
       worker: WORKER,
@@ -247,6 +268,7 @@ const LISTED: JobView = {
   position: undefined,
   isOurs: true,
   owner: "ann@laptop",
+  person: "ann",
   runName: "fly\u001b[2J",
   startedAtMs: 60_000,
   epochs: 7,
@@ -259,8 +281,8 @@ Deno.test("the jobs table names the study, the model, each video, and the epochs
   const study = { ...LISTED, title: "study", model: "flies-v2", counts, tasks: [] };
   const pair = { ...LISTED, counts, tasks: [LISTED, { ...LISTED, epochs: 3 }] };
   const lines = jobLines([study, pair], 90_000, screen);
-  match(lines[1] ?? "", / study +flies-v2 .* ago +- +you$/);
-  match(lines[2] ?? "", / fly +- .* ago +7, 3 +you$/);
+  match(lines[1] ?? "", / study +flies-v2 .* ago +- +ann$/);
+  match(lines[2] ?? "", / fly +- .* ago +7, 3 +ann$/);
   const video = { ...LISTED, title: `study/${"x".repeat(40)}/day1/top.mp4` };
   match(
     jobLines([video], 90_000, { ...screen, columns: 62 }, "task")[1] ?? "",
@@ -279,14 +301,15 @@ Deno.test("the jobs table shows the known fields and fits the screen", () => {
     ...LISTED,
     isOurs: false,
     owner: "ben@desk",
+    person: "ben",
     runName: undefined,
     startedAtMs: undefined,
     epochs: undefined,
   };
   const lines = jobLines([LISTED, stranger], 90_000, { columns: 100, isColored: false });
   match(lines[0] ?? "", /^JOB +STATE +WORKER +RUN +SINCE +EPOCHS +OWNER$/);
-  match(lines[1] ?? "", /^job-12345678 +running +gpu-a +fly\S* +30\S* ago +7 +you$/);
-  match(lines[2] ?? "", /^job-12345678 +running +gpu-a +- +- +- +ben@desk$/);
+  match(lines[1] ?? "", /^job-12345678 +running +gpu-a +fly\S* +30\S* ago +7 +ann$/);
+  match(lines[2] ?? "", /^job-12345678 +running +gpu-a +- +- +- +ben$/);
   equal(lines.at(-1), "2 jobs");
   ok(!lines.join("").includes("\u001b"));
   for (const columns of [24, 40, 60]) {
@@ -302,6 +325,7 @@ Deno.test("the jobs table shows the known fields and fits the screen", () => {
     ...stranger,
     jobId: LONG_JOB,
     owner: "everyone@desk",
+    person: "@desk",
     kind: "train",
   };
   const mixed = jobLines([shared, long], 90_000, { columns: 80, isColored: false });
