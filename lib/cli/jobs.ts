@@ -52,7 +52,8 @@ const parser = merge(
       description: message`Only jobs queued or started within this time, such as 12h or 7d`,
     })),
     limit: optional(option("--limit", integer({ min: 1, metavar: "N" }), {
-      description: message`Show at most this many jobs (default: all, but on a terminal the open and recent ones)`,
+      description:
+        message`Show at most this many jobs (default: all, but on a terminal the open and recent ones)`,
     })),
   }),
   roomOptions,

@@ -120,7 +120,9 @@ function causesOf(row: JobView, { room, nowMs }: DetailInfo): string[] {
     ...failure === undefined ? [] : [failure],
     ...counts?.failed ? [`${counts.failed} of its tasks failed`] : [],
     ...missing === undefined ? [] : [missingText(missing)],
-    ...stateLabel(row) === "download refused" ? [`Its download was refused: ${row.downloadError}`] : [],
+    ...stateLabel(row) === "download refused"
+      ? [`Its download was refused: ${row.downloadError}`]
+      : [],
     ...trouble === undefined ? [] : [`The last attempt to start it failed: ${trouble}`],
     ...waitsFor.map((id) => `It needs the results of ${id}`),
     ...detail === "away" ? ["The computer that submitted it is offline"] : [],

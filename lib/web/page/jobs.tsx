@@ -25,7 +25,7 @@ export function JobsPanel(
   const [chosen, choose] = useRemembered<readonly string[]>("compared jobs", []);
   const [filter, setFilter] = useRemembered("job filter", "");
   const found = jobs.filter((job) => searchedText(job).includes(filter.trim().toLowerCase()));
-  const hasCard = (job: PageJob) => 
+  const hasCard = (job: PageJob) =>
     (job.isActive && job.state !== "queued" && job.state !== "away") || hasCurve(job);
   const [cards, moreCards] = usePaging(found.filter(hasCard), 12, "job cards");
   const [rows, moreRows] = usePaging(byStudy(found.filter((job) => !hasCard(job))), 20, "job rows");

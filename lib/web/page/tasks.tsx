@@ -71,7 +71,9 @@ const COLUMNS: readonly Column[] = [
     "Details",
     (row) =>
       row.failure || (row.isActive && row.progress) ||
-      (hasWholePredictions(row) && row.quality && <QualityVerdict key="verdict" row={row.quality} />),
+      (hasWholePredictions(row) && row.quality && (
+        <QualityVerdict key="verdict" row={row.quality} />
+      )),
   ],
 ];
 const NUMERIC = [...FIGURES.map(([head]) => head), "Time"];

@@ -51,7 +51,10 @@ export const COMMAND_OUTPUT = {
       position: ["number or null", "Its place in the queue, from 1"],
       workers: ["list", "While it is queued, each worker's [reason](#wait-reason)"],
       ours: ["boolean", "It belongs to you."],
-      owner: ["text or null", "Its invite and computer, as in `ann@laptop`. Null if only this computer remembers the job."],
+      owner: [
+        "text or null",
+        "Its invite and computer, as in `ann@laptop`. Null if only this computer remembers the job.",
+      ],
       run_name: ["text or null", "Its run name"],
       since_ms: ["number or null", "The time since it started or was queued"],
       epochs: ["number or null", "Its finished epochs, as far as this computer has followed them"],

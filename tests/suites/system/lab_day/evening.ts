@@ -164,7 +164,9 @@ async function finishWatch(plan: PlannedJob, lab: DayLab): Promise<void> {
 
 /** Whether all that is left of a job waits for its owner's computer. */
 function isAway({ states, reasons }: JobRecord): boolean {
-  const waiting = reasons.filter((reason) => !/: (done|download refused|failed|cancelled)( on \w+)?$/.test(reason));
+  const waiting = reasons.filter((reason) =>
+    !/: (done|download refused|failed|cancelled)( on \w+)?$/.test(reason)
+  );
   return states.jobs === "queued" &&
     waiting.every((reason) => reason.endsWith(": waits for a computer that has its inputs"));
 }
