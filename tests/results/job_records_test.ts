@@ -290,7 +290,7 @@ Deno.test("job list: active jobs come first, then our finished ones, and each sh
     [ONE, "running", true, 2],
     [other, "reserved", false, undefined],
     [TWO, "failed", true, 2],
-    [lost, "ended", true, 2],
+    [lost, "unknown", true, 2],
   ]);
 });
 
