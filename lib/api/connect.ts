@@ -2,11 +2,11 @@
 
 import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
-import { openMounts } from "../files/mounts/configured_mounts.ts";
 import { installationFolder, loadConfig, roomAccessOf } from "../settings/config.ts";
 import { loadIdentity } from "../settings/credentials.ts";
-import { jobsFolderIn } from "../client/jobs_folder.ts";
+import { jobsFolderIn } from "../settings/setting.ts";
 import type { ConnectOptions, PublicRoom } from "./contract.ts";
+import { readPlanSettings } from "./plan_settings.ts";
 import { Room } from "./room.ts";
 
 /**
@@ -42,10 +42,7 @@ export async function connect(
     log,
     signal: signal ?? new AbortController().signal,
   };
-  const maps = config.get("maps")?.value ?? [];
-  const ignoreFlags = config.get("ignore_flags")?.value;
-  const mounts = await openMounts(config);
-  const connected = new Room(access, { maps, ignoreFlags, mounts, env, tell });
+  const connected = new Room(access, await readPlanSettings(config, { env, tell }));
   await connected.enter();
   signal?.addEventListener("abort", () => {
     const warn = (error: unknown) => tell(`Cannot leave the room: ${errorMessage(error)}`);

@@ -1,14 +1,20 @@
 /** Implements all operations on a job or task, for programs and for every front end. */
 
+import { join } from "node:path";
+import type { UsualNames } from "../client/local/usual_names.ts";
 import { withPolledProgress } from "../client/view/active_runs.ts";
 import { Failure, stillQueued } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
+import { requireExports } from "../client/view/export_failure.ts";
+import { partialPredictionsIn, StoppedVideo } from "../client/view/partial_results.ts";
 import { summarizeJob } from "../keeper/core/job_summary.ts";
 import { isFinished } from "../keeper/core/task_record.ts";
 import { type EndRequest, jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type TaskState } from "../protocol/job/task.ts";
 import { type JobDescription, parseJobOptions } from "../planning/job_description.ts";
+import { recordedOutcomes } from "../results/provenance.ts";
+import { readWarnings } from "../sleap/labels/result_warnings.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import {
   type JobContext,
@@ -56,7 +62,7 @@ import { type LastDownload, lastDownload } from "../client/tasks/last_download.t
 import type { ListedFlags } from "../client/tasks/listed_flags.ts";
 import { findMissingModels, missingFromDownload } from "../client/tasks/missing_models.ts";
 import { RunPeek } from "../client/tasks/run_peek.ts";
-import type { FollowResult, JobResults } from "../client/view/follow_result.ts";
+import { type FollowResult, type JobResults, resultOf } from "../client/view/follow_result.ts";
 import type { ObservedEvent } from "../client/view/job_event.ts";
 import type { Submission } from "../results/submission_record.ts";
 import type { JobView } from "../client/view/task_view.ts";
@@ -202,6 +208,33 @@ export class Job implements PublicJob {
     } catch (error) {
       throw await this.withJobState(error);
     }
+  }
+
+  /**
+   * Like {@linkcode follow}, but gives the results the names that a local trainer would.
+   *
+   * @param tell Receives a note for each earlier file that was moved aside.
+   * @throws {Failure} Also if the predictions are partial, or an export has failed.
+   */
+  async followAs(
+    names: UsualNames,
+    observer: Observer,
+    tell: (note: string) => void,
+  ): Promise<void> {
+    const { takeUsualNames } = await import("../client/local/usual_names.ts");
+    const result = resultOf(await this.follow(observer));
+    // A script would go on with its usual file, which is missing or old.
+    const partial = partialPredictionsIn(result);
+    if (partial !== undefined) throw new StoppedVideo(partial);
+    const warnings = await readWarnings(result);
+    const outcomes = await recordedOutcomes(result);
+    for (const [name, aside] of await takeUsualNames(result, names)) {
+      tell(
+        `Kept the earlier ${join(result.folder, name)} as ${aside}, ` +
+          "because it was edited or has no provenance record.",
+      );
+    }
+    requireExports(result.folder, warnings, outcomes);
   }
 
   /** Adds to a failure whether the job exists and is still in the room. Returns the same error. */

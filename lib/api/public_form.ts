@@ -24,7 +24,7 @@ import { requireBatchExports, requireExports } from "../client/view/export_failu
 import { type FollowResult, resultOf } from "../client/view/follow_result.ts";
 import { type BatchVideoView, isProgress, type ObservedEvent } from "../client/view/job_event.ts";
 import { partialPredictionsIn } from "../client/view/partial_results.ts";
-import { readFindings } from "../client/view/prediction_accuracy.ts";
+import { readFindings } from "../results/prediction_accuracy.ts";
 import type { JobView, TaskView } from "../client/view/task_view.ts";
 import type {
   JobStatus,

@@ -8,6 +8,9 @@ import { resolve } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
 import { UsageError } from "../base/usage_error.ts";
+import type { ProgressSummary } from "../protocol/link/progress_message.ts";
+import type { RoomMonitor, WantedRun } from "../remote/monitor/room_monitor.ts";
+import type { LinkedSession } from "../remote/room/linked_session.ts";
 import type { DryRun } from "../remote/run/dry_run.ts";
 import type { ProgressWatcher } from "../remote/run/event.ts";
 import type { FinishedRun } from "../remote/run/following.ts";
@@ -17,7 +20,7 @@ import type { Session } from "../remote/room/session.ts";
 import { MountTable } from "../files/mounts/mount_table.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import type { JobDescription } from "../planning/job_description.ts";
-import { type JobPlan, type PlanContext, planJob } from "../planning/job_plan.ts";
+import type { JobPlan } from "../planning/job_plan.ts";
 import type { TrainingModels } from "../planning/training_models.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import {
@@ -28,8 +31,6 @@ import {
   type RoomOptions,
 } from "../client/connection/job_context.ts";
 import { Job } from "./job.ts";
-import { LocalModels } from "../client/models/local_models.ts";
-import type { ModelSources } from "../client/models/model_choice.ts";
 import {
   listPublished,
   type PublishedModel,
@@ -50,7 +51,10 @@ import type {
   TrainOptions,
   WriteConfigOptions,
 } from "./contract.ts";
+import { LocalJobs } from "./local_jobs.ts";
 import { localRow, publishedRow, publishedRows } from "./model_rows.ts";
+import type { PlanSettings } from "./plan_settings.ts";
+import { Planner } from "./planner.ts";
 import { publicStatus } from "./public_form.ts";
 import { describeJob } from "./public_options.ts";
 import { type StudyStep, studySteps } from "../client/study/study_jobs.ts";
@@ -64,7 +68,6 @@ import {
 } from "../client/submit/prepared_plan.ts";
 import type { TableJob, TableOutcome } from "../client/tables/export_contract.ts";
 import { type JobQuery, listJobs } from "../client/tasks/job_listing.ts";
-import { findJob, localJobs, namedJob } from "../client/tasks/job_lookup.ts";
 import { listJobRows, type RowQuery } from "../client/tasks/cached_listing.ts";
 import { watchedJobs } from "../client/tasks/job_watch.ts";
 import { ListedFlags } from "../client/tasks/listed_flags.ts";
@@ -77,16 +80,14 @@ import type { JobView } from "../client/view/task_view.ts";
 import type { FolderWatchOptions } from "../client/watch/folder_watch.ts";
 import type { WatchPlan } from "../client/watch/watch_plan.ts";
 
-/** What the settings and the environment add to the jobs that {@linkcode Room.train} and `track` submit. */
-export type PlanSettings = Omit<PlanContext, "trainingModels" | "chooseModels" | "chooseResumed">;
-
 /** A room. It connects on first use. */
 export class Room implements PublicRoom {
   readonly id: string;
+  /** The operations that need no connection. */
+  readonly local: LocalJobs;
   readonly #connection: RoomConnection;
   readonly #closed = new AbortController();
-  readonly #settings: PlanSettings;
-  readonly #localModels: LocalModels;
+  readonly #planner: Planner;
   readonly #flags: ListedFlags;
   #closing: Promise<void> | undefined;
 
@@ -96,16 +97,15 @@ export class Room implements PublicRoom {
     this.id = options.room.roomId;
     this.#connection = new RoomConnection({ ...options, signal });
     this.#flags = new ListedFlags(this.#connection);
-    this.#settings = settings ?? {
+    const warn = (note: string) => options.log.write("warning", note);
+    this.local = new LocalJobs(options.jobsFolder, warn, this.#connection.store);
+    settings ??= {
       maps: [],
       mounts: MountTable.none,
       env: (name) => Deno.env.get(name),
       tell: (note) => options.log.write("info", note),
     };
-    this.#localModels = new LocalModels(
-      this.#connection.store,
-      (note) => options.log.write("warning", note),
-    );
+    this.#planner = new Planner(settings, this.local, (query) => query(this));
   }
 
   get options(): RoomOptions {
@@ -127,15 +127,11 @@ export class Room implements PublicRoom {
   };
 
   readonly jobs = async (filter: PublicJobFilter = {}): Promise<JobStatus[]> =>
-    (await this.withFlags(await this.withProgress(await this.list(filter)))).map(publicStatus);
+    (await this.complete(await this.list(filter))).map(publicStatus);
 
   readonly models = async ({ project }: PublicModelFilter = {}): Promise<PublicModel[]> => {
     const published = publishedRows(await listPublished((await this.#open()).keeper));
-    const local = this.#localModels;
-    return [
-      ...(await local.list(project && await local.projectOf(project))).map(localRow),
-      ...published,
-    ]
+    return [...await this.local.modelRows(project), ...published]
       .toSorted((one, other) => other.trainedAtMs - one.trainedAtMs);
   };
 
@@ -145,15 +141,17 @@ export class Room implements PublicRoom {
   ): Promise<PublicModel> => {
     const { publishModel, requireModelName } = await import("../client/models/publishing.ts");
     const { requireLocalModel } = await import("../client/models/model_choice.ts");
-    const { tell } = this.#settings;
+    const { tell } = this.#planner.context;
     requireModelName(name);
-    const local = await requireLocalModel([model].flat(), project, this.#modelSources);
+    const local = await requireLocalModel([model].flat(), project, await this.#planner.sources());
     return publishedRow(await publishModel(local, name, await this.#open(), tell));
   };
 
   readonly getModel = async (name: string, options: GetModelOptions = {}): Promise<PublicModel> => {
     const { downloadModel } = await import("../client/models/model_download.ts");
-    return localRow(await downloadModel(name, options, this.#localModels, await this.#open()));
+    return localRow(
+      await downloadModel(name, options, await this.local.models(), await this.#open()),
+    );
   };
 
   readonly withdrawModel = async (name: string): Promise<PublicModel> => {
@@ -162,29 +160,23 @@ export class Room implements PublicRoom {
   };
 
   readonly writeConfig = async ({ folder, ...options }: WriteConfigOptions): Promise<string[]> => {
-    const { writeDefaultConfigs } = await import("../planning/config_export.ts");
     // Checks the options as `train` does.
     describeJob({ ...options, kind: "train" });
-    return await writeDefaultConfigs(options, resolve(folder));
+    return await this.local.writeConfig(options, resolve(folder));
   };
 
   readonly export = async (options: ExportOptions = {}): Promise<StudyExport> => {
-    const { exportStudy, requireTables } = await import("../client/tables/study_export.ts");
-    const { tell, ignoreFlags = [] } = this.#settings;
+    const { tell, ignoreFlags = [] } = this.#planner.context;
     const signal = operationSignal(this, options);
     signal.throwIfAborted();
     const watch = ({ event }: ObservedEvent) => event.type === "note" && tell(event.note);
-    return requireTables(
-      await exportStudy(options, {
-        jobsFolder: this.options.jobsFolder,
-        store: this.#connection.store,
-        signal,
-        tell,
-        show() {},
-        ignoredFlags: () => Promise.resolve(ignoreFlags),
-        run: (job) => this.runTableJob(job, { watch, signal }),
-      }),
-    );
+    return await this.local.export(options, {
+      signal,
+      tell,
+      show() {},
+      ignoredFlags: () => Promise.resolve(ignoreFlags),
+      run: (job) => this.runTableJob(job, { watch, signal }),
+    });
   };
 
   readonly close = (): Promise<void> => {
@@ -221,12 +213,9 @@ export class Room implements PublicRoom {
     return await listJobs(await this.#open(), query);
   }
 
-  /** Like {@linkcode list} followed by `complete`, but much faster beside a long history. */
-  async rows(
-    query: RowQuery,
-    complete: (jobs: JobView[]) => Promise<JobView[]>,
-  ): Promise<JobRow[]> {
-    return await listJobRows(await this.#open(), query, complete);
+  /** Like {@linkcode list} followed by {@linkcode complete}, but much faster beside a long history. */
+  async rows(query: RowQuery): Promise<JobRow[]> {
+    return await listJobRows(await this.#open(), query, (jobs) => this.complete(jobs));
   }
 
   /** Names the body parts that downloaded predictions never found, by the predictions' path. */
@@ -243,9 +232,28 @@ export class Room implements PublicRoom {
     return this.#flags.addTo(jobs, waitMs);
   }
 
-  /** Adds how far the running jobs are, as far as their workers answer in time. */
-  withProgress(jobs: readonly JobView[]): Promise<JobView[]> {
-    return withPolledProgress(jobs, this.#connection.progress);
+  /** Adds the quality flags, and how far the running jobs are if their workers answer in time. */
+  async complete(jobs: readonly JobView[]): Promise<JobView[]> {
+    return await this.withFlags(await withPolledProgress(jobs, this.#connection.progress));
+  }
+
+  /** Returns the progress of anyone's runs, as far as their workers answer in time. */
+  runProgress(runs: readonly WantedRun[]): Promise<Map<JobId, ProgressSummary>> {
+    return this.#connection.progress.read(runs);
+  }
+
+  /**
+   * Returns a monitor of the workers, the ledger and the progress of the wanted runs.
+   *
+   * @param linked A session of its own, because a worker keeps one link for each session.
+   */
+  async monitor(
+    linked: LinkedSession,
+    signal: AbortSignal,
+    wanted: () => WantedRun[],
+  ): Promise<RoomMonitor> {
+    const { RoomMonitor } = await import("../remote/monitor/room_monitor.ts");
+    return new RoomMonitor(linked, { ...this.options, signal }, wanted);
   }
 
   /** Returns the rest of the exported study that a batch with these rows belongs to, if any. */
@@ -328,7 +336,12 @@ export class Room implements PublicRoom {
       await keeper.look();
       await tellKeeping(plan, keeper, this.options.signal);
     }
-    await using prepared = await requestOfInput(plan, input, this.options, this.#settings.tell);
+    await using prepared = await requestOfInput(
+      plan,
+      input,
+      this.options,
+      this.#planner.context.tell,
+    );
     const { dryRun } = await import("../remote/run/dry_run.ts");
     return await dryRun(prepared.request, { ...this.options, watch: () => {} });
   }
@@ -353,7 +366,7 @@ export class Room implements PublicRoom {
    */
   async runTableJob(job: TableJob, observer: Observer): Promise<readonly TableOutcome[]> {
     const { runTableJob } = await import("../client/tables/table_job.ts");
-    return await runTableJob(job, this, { ...observer, context: this.#planContext });
+    return await runTableJob(job, this, { ...observer, context: this.#planner.context });
   }
 
   /**
@@ -364,6 +377,12 @@ export class Room implements PublicRoom {
   async watchFolders(plan: WatchPlan, options: FolderWatchOptions): Promise<never> {
     const { FolderWatch } = await import("../client/watch/folder_watch.ts");
     return await new FolderWatch(plan, this.options, options).run();
+  }
+
+  /** Adds to the error that has ended a watch the commands that save what it had submitted. */
+  async withUnsavedJobs(error: UsageError, folders: readonly string[]): Promise<UsageError> {
+    const { withUnsavedJobs } = await import("../client/watch/unsaved_jobs.ts");
+    return await withUnsavedJobs(error, folders, this.options);
   }
 
   /** Returns an observer that adds batch losses and previews to the events of a training. */
@@ -379,10 +398,10 @@ export class Room implements PublicRoom {
    */
   async submit(description: JobDescription): Promise<Job & SubmittedJob> {
     this.options.signal.throwIfAborted();
-    await using plan = await planJob(description, this.#planContext);
+    await using plan = await this.#planner.job(description);
     await using prepared = await this.prepare(plan);
     const { jobId, handOver, batch } = await this.newJob(prepared).detach({
-      watch: ({ event }) => event.type === "note" && this.#settings.tell(event.note),
+      watch: ({ event }) => event.type === "note" && this.#planner.context.tell(event.note),
     });
     const failed = batch?.videos.filter(({ state }) => state === "failed") ?? [];
     if (jobId === undefined || handOver === undefined) {
@@ -395,38 +414,9 @@ export class Room implements PublicRoom {
     });
   }
 
-  get #planContext(): PlanContext {
-    return {
-      ...this.#settings,
-      trainingModels: (id, runner) => this.trainingModels(id, runner),
-      chooseModels: async (names) => {
-        const { chooseModels } = await import("../client/models/model_choice.ts");
-        return await chooseModels(names, this.#modelSources);
-      },
-      chooseResumed: async (names) => {
-        const { chooseResumed } = await import("../client/models/model_choice.ts");
-        return await chooseResumed(names, this.#modelSources);
-      },
-    };
-  }
-
-  get #modelSources(): ModelSources {
-    return {
-      local: this.#localModels,
-      publishedModels: () => this.publishedModels(),
-      trainingFault: (id) => this.trainingFault(id),
-      tell: this.#settings.tell,
-    };
-  }
-
   #idOf(text: string): Promise<JobId> {
     this.options.signal.throwIfAborted();
-    const { store } = this.#connection;
-    return findJob(
-      text,
-      () => localJobs(store, this.#settings.tell),
-      async () => (await this.list()).map(namedJob),
-    );
+    return this.local.find(text, () => this.list());
   }
 
   async #open(): Promise<JobContext> {

@@ -1,34 +1,18 @@
 /** The `clean` command: shows and frees the disk space that jobs use on this computer. */
 
-import { join } from "node:path";
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
-import { quote } from "../base/text.ts";
+import { measureJobData } from "../api/job_data.ts";
 import { formatBytes } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
-import {
-  clientUsage,
-  findWorkerFolders,
-  isRunOf,
-  type UsageEntry,
-  workerUsage,
-} from "../keeper/disk_usage.ts";
+import type { UsageEntry } from "../keeper/disk_usage.ts";
 import type { UsageKind } from "../keeper/retention_pass.ts";
-import { clockDoubt } from "../net/room/server_clock.ts";
 import { freeBytes } from "../os/disk_space.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
-import {
-  type Config,
-  ConfigError,
-  installationFolder,
-  loadConfig,
-  roomAccessOf,
-} from "../settings/config.ts";
-import { allocationRoots, withEndedAllocation } from "../worker/allocation_folder.ts";
 import { defineCommand } from "./command/command.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
@@ -71,9 +55,10 @@ export const cleanCommand = defineCommand({
   exits: [],
   parser,
   async run({ dryRun, folder, discard, json }, io) {
-    const usage = await measure(folder, discard, io).catch(explainDiskError);
+    const usage = await measureJobData(folder, discard, { env: io.env, warn: io.err }).catch(
+      explainDiskError,
+    );
     const entries = [...usage.values()].flat();
-    for (const id of discard) requireDiscardable(id, entries);
     if (!dryRun) { for (const { remove } of entries) await remove?.().catch(explainDiskError); }
     const folders = await Promise.all([...usage].map((pair) => summarize(...pair)));
     const totals = totalBytes(entries);
@@ -89,51 +74,6 @@ export const cleanCommand = defineCommand({
   },
 });
 
-async function measure(
-  only: string | undefined,
-  discard: readonly string[],
-  io: Io,
-): Promise<Map<string, readonly UsageEntry[]>> {
-  const config = await loadConfig({}, io.env, io.err);
-  const configured = config.get("worker.folder")?.value;
-  const home = installationFolder(io.env);
-  const inHome = ["workers", "pools", "slurm"].map((name) => join(home, name));
-  const roots = only === undefined
-    ? [inHome, allocationRoots(io.env), configured ?? []].flat()
-    : [only];
-  const folders = new Set((await Promise.all(roots.map((root) => findWorkerFolders(root)))).flat());
-  if (only !== undefined && folders.size === 0) {
-    throw new UsageError(
-      `${only} is not a worker's folder. Pass the --folder that the worker uses.`,
-    );
-  }
-  const usage = new Map<string, readonly UsageEntry[]>();
-  const nowMs = Date.now();
-  let confirmation: Promise<boolean> | undefined;
-  const time = { nowMs, isConfirmed: () => confirmation ??= confirmTime(nowMs, config, io) };
-  for (const folder of folders) {
-    const entries = await workerUsage(folder, discard, time);
-    usage.set(folder, await withEndedAllocation(folder, entries, time));
-  }
-  const records = join(home, "jobs");
-  if (only === undefined) usage.set(records, await clientUsage(records, time));
-  return usage;
-}
-
-/** Returns whether the room's server confirms the time, and says why not otherwise. */
-async function confirmTime(nowMs: number, config: Config, io: Io): Promise<boolean> {
-  let doubt: string | undefined;
-  try {
-    doubt = await clockDoubt(roomAccessOf(config), nowMs);
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    doubt = "there is no room whose server could confirm the date";
-  }
-  if (doubt === undefined) return true;
-  io.err(`The days since a folder was last used do not count towards expiry, because ${doubt}.`);
-  return false;
-}
-
 function explainDiskError(cause: unknown): never {
   if (
     !(cause instanceof Deno.errors.PermissionDenied) && !/EACCES|EPERM|EROFS/.test(String(cause))
@@ -144,20 +84,6 @@ function explainDiskError(cause: unknown): never {
       cause,
     },
   );
-}
-
-function requireDiscardable(id: string, entries: readonly UsageEntry[]): void {
-  const runs = entries.filter(({ runId }) => runId && isRunOf(runId, id));
-  if (runs.length === 0) {
-    throw new UsageError(
-      `No worker on this computer has the job ${
-        quote(id)
-      }. List jobs with \`sleap-rtc clean --dry-run\`.`,
-    );
-  }
-  if (runs.some(({ kind }) => kind === "live")) {
-    throw new UsageError(`${id} is still active. Cancel it or wait for it to end.`);
-  }
 }
 
 function totalBytes(entries: readonly UsageEntry[]): { bytes: number; freed_bytes: number } {

@@ -1,8 +1,6 @@
 /** Implements `track --watch`: prints a line for each video that is submitted, saved or has failed. */
 
 import type { FolderWatchEvent } from "../client/watch/folder_watch.ts";
-import { withUnsavedJobs } from "../client/watch/unsaved_jobs.ts";
-import { awaitWatchPlan } from "../client/watch/watch_plan.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../text/amount.ts";
 import { formatDuration, SECOND_MS } from "../base/time.ts";
@@ -15,7 +13,7 @@ import { foundText, foundWarnings } from "../sleap/labels/prediction_summary.ts"
 import { batchEventJson, predictedJson } from "./batch/batch_json.ts";
 import { printBatchQuality } from "./batch/batch_summary.ts";
 import { RepeatedNotes } from "./batch/repeated_notes.ts";
-import { planContext } from "./job/job_planning.ts";
+import { openPlanner } from "./job/job_planning.ts";
 import { withRoom } from "./job/job_session.ts";
 import type { SubmissionFlags } from "./job/job_submission.ts";
 import { SETTLE_DEFAULT_S, type WatchFlags } from "./option/watch_option.ts";
@@ -40,7 +38,7 @@ export async function trackArrivals(
   } catch (error) {
     if (!(error instanceof UsageError && error.kind === "bad_input")) throw error;
     const folders = description.kind === "track" ? description.files : [];
-    throw await withRoom(flags, io, ({ options }) => withUnsavedJobs(error, folders, options))
+    throw await withRoom(flags, io, (room) => room.withUnsavedJobs(error, folders))
       // Nothing was submitted without a room.
       .catch((other: unknown) => other instanceof ConfigError ? error : other);
   }
@@ -51,11 +49,8 @@ async function watchFolders(
   flags: SubmissionFlags & WatchFlags,
   io: Io,
 ): Promise<never> {
-  await using plan = await awaitWatchPlan(
-    description,
-    await planContext(flags, io),
-    flags.modelDigest,
-  );
+  const planner = await openPlanner(flags, io);
+  await using plan = await planner.watch(description, { ...flags, waits: true });
   const settleMs = (flags.settle ?? SETTLE_DEFAULT_S) * SECOND_MS;
   return await withRoom(flags, io, async (room) => {
     const folders = cleanText(plan.files.map(pathStyle(io)).join(", "));

@@ -1,12 +1,12 @@
 /** Submits a job, and follows or detaches it. */
 
+import type { Planner } from "../api/planner.ts";
 import { inForeground } from "../downloader/launch.ts";
 import type { JobDescription } from "../planning/job_description.ts";
-import { type PlanContext, planJob } from "../planning/job_plan.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { detachJob } from "./detach/detached_job.ts";
 import { Detachment } from "./job/detachment.ts";
-import { planContext, sendPlanned } from "./job/job_planning.ts";
+import { openPlanner, sendPlanned } from "./job/job_planning.ts";
 import type { SubmissionFlags } from "./job/job_submission.ts";
 import { printJobEnd, showJob } from "./job/shown_job.ts";
 import { withAcceptedVideos } from "./job/video_question.ts";
@@ -23,19 +23,19 @@ export async function planAndSendJob(
   flags: SubmissionFlags,
   io: Io,
 ): Promise<number> {
-  const context = await planContext(flags, io);
+  const planner = await openPlanner(flags, io);
   const send = (accepted: readonly PathMap[]) =>
-    sendJob({ ...description, maps: [...description.maps, ...accepted] }, context, flags, io);
+    sendJob({ ...description, maps: [...description.maps, ...accepted] }, planner, flags, io);
   return await withAcceptedVideos(send, io, !flags.json);
 }
 
 async function sendJob(
   description: JobDescription,
-  context: PlanContext,
+  planner: Planner,
   flags: SubmissionFlags,
   io: Io,
 ): Promise<number> {
-  await using plan = await planJob(description, context);
+  await using plan = await planner.job(description);
   const shown = {
     ...flags,
     verbose: flags.verbose || (!plan.isBatch && plan.job.isOutputShown === true),

@@ -6,7 +6,7 @@ import { map, multiple, optional } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import type { JobRow } from "../client/view/job_row.ts";
-import { type JobView, VIEW_STATES } from "../client/view/task_view.ts";
+import { VIEW_STATES } from "../client/view/task_view.ts";
 import { DAY_MS, SECOND_MS } from "../base/time.ts";
 import { resumeBackground } from "../downloader/launch.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
@@ -87,11 +87,9 @@ export const jobsCommand = defineCommand({
       return [...jobLines(shown, now, io), ...footer];
     };
     return await withRoom(flags, io, async (room) => {
-      const complete = async (jobs: JobView[]) =>
-        await room.withFlags(await room.withProgress(jobs));
-      if (flags.watch) return await watchJobs({ json, query, complete, lines }, room, io);
+      if (flags.watch) return await watchJobs({ json, query, lines }, room, io);
       const unread = (reason: string) => io.err(`Skipped one job: ${cleanText(reason)}`);
-      for (const line of lines(await room.rows({ ...query, unread }, complete))) io.out(line);
+      for (const line of lines(await room.rows({ ...query, unread }))) io.out(line);
       return EXIT.ok;
     });
   },

@@ -9,7 +9,6 @@ import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { PublicModel } from "../api/contract.ts";
-import { localRow } from "../api/model_rows.ts";
 import type { Room } from "../api/room.ts";
 import { Failure } from "../base/failure.ts";
 import { count } from "../text/amount.ts";
@@ -17,7 +16,8 @@ import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { ConfigError } from "../settings/setting.ts";
 import { defineCommand } from "./command/command.ts";
-import { openLocalModels, planContext } from "./job/job_planning.ts";
+import { localJobsOf } from "./job/job_option.ts";
+import { planSettings } from "./job/job_planning.ts";
 import { withRoom } from "./job/job_session.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
@@ -89,9 +89,7 @@ export const modelsCommand = defineCommand({
 async function list(flags: Flags, io: Io): Promise<void> {
   const { project = ".", json } = flags;
   const models = flags.local
-    ? await openLocalModels(io).then(async (local) =>
-      (await local.list(await local.projectOf(project))).map(localRow)
-    )
+    ? await (await localJobsOf(io)).modelRows(project)
     : await withRoom(flags, io, (room) => askRoom(room, project, io)).catch((error: unknown) => {
       if (!json && (error instanceof Failure || error instanceof ConfigError)) {
         io.err("The room cannot be asked. Add --local to list only this project's models.");
@@ -119,7 +117,7 @@ async function publish(flags: Flags, io: Io): Promise<void> {
       "Give a model and its new name, as in `models publish latest --as flies-v1`.",
     );
   }
-  const settings = await planContext({ ...flags, dryRun: false }, io);
+  const settings = await planSettings(flags, io);
   const model = await withRoom(
     flags,
     io,

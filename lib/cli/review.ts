@@ -9,7 +9,7 @@ import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { Review, ReviewCopy } from "../api/contract.ts";
 import { UsageError } from "../base/usage_error.ts";
-import { REVIEW_FRAMES } from "../client/review/review_size.ts";
+import { REVIEW_FRAMES } from "../client/review/core/review_size.ts";
 import { exportCommand } from "../client/view/export_command.ts";
 import { inForeground } from "../downloader/launch.ts";
 import { count } from "../text/amount.ts";
@@ -72,14 +72,14 @@ export const reviewCommand = defineCommand({
       return EXIT.ok;
     };
     const jobs = await localJobsOf(io);
-    if (job !== undefined && await jobs.meansFolder(job, io.err)) {
+    if (job !== undefined && await jobs.meansFolder(job)) {
       return print(null, await jobs.reviewFolder(job, { output, frames, swaps }));
     }
-    const last = job === undefined ? await jobs.lastJob(Deno.cwd(), "prediction", io.err) : {};
+    const last = job === undefined ? await jobs.lastJob(Deno.cwd(), "prediction") : {};
     if (last.home !== undefined && last.job === undefined) {
       return print(null, await jobs.reviewFolder(last.home, { output, frames, swaps }));
     }
-    if (job === undefined && last.job === undefined && (await jobs.list(() => {})).length > 0) {
+    if (job === undefined && last.job === undefined && (await jobs.list()).length > 0) {
       throw new UsageError(
         "This folder and this computer's jobs have no predictions to review. " +
           "Name a `track` job or a results folder.",

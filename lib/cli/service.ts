@@ -8,11 +8,10 @@ import { type InferValue, type Parser, parseSync } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
 import { extractOptionNames } from "@optique/core/usage";
 import { string } from "@optique/core/valueparser";
-import { planWatch } from "../client/watch/watch_plan.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { type Command, defineCommand } from "./command/command.ts";
-import { planContext } from "./job/job_planning.ts";
+import { openPlanner } from "./job/job_planning.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { checkWatchFlags } from "./option/watch_option.ts";
 import {
@@ -220,7 +219,8 @@ function portsOf(
 async function pinWatch(flags: TrackFlags, args: readonly string[], io: Io): Promise<string[]> {
   checkWatchFlags({ ...flags, watch: true });
   const description = await describeTracking(flags, io);
-  await using plan = await planWatch(description, await planContext(flags, io), flags.modelDigest);
+  const planner = await openPlanner(flags, io);
+  await using plan = await planner.watch(description, { ...flags, waits: false });
   const { modelFolders, modelDigest, description: { after } } = plan;
   const replaced = ["--model", "--after", "--model-digest"];
   const isReplaced = (word: string, index: number) =>

@@ -14,6 +14,7 @@ import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { PIPELINE_TYPES } from "../sleap/config/model_pipeline.ts";
 import { SWEPT_OPTIONS } from "../sleap/runner/training_option.ts";
 import { defineCommand } from "./command/command.ts";
+import { localJobsOf } from "./job/job_option.ts";
 import { describedJob, submissionOptions } from "./job/job_submission.ts";
 import { sendJob } from "./job_dispatch.ts";
 import { legacyOption, withLegacy } from "./legacy/option.ts";
@@ -109,8 +110,7 @@ const train = withLegacy<Flags>(
 
 async function saveConfigs(folder: string, flags: Flags, io: Io): Promise<number> {
   if (flags.dryRun) throw new UsageError("--write-config submits nothing. Remove --dry-run.");
-  const { writeDefaultConfigs } = await import("../planning/config_export.ts");
-  const configs = await writeDefaultConfigs(flags, folder);
+  const configs = await (await localJobsOf(io)).writeConfig(flags, folder);
   const words = [
     ...[flags.file, ...flags.moreFiles],
     ...flags.valLabels.flatMap((file) => ["--val-labels", file]),

@@ -5,10 +5,9 @@ import { basename, dirname, join, parse, resolve } from "node:path";
 import { notice } from "../base/note.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { isVisibleSync } from "../os/disk/existence.ts";
-import { localFiles } from "../remote/run/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
-import { asUsageError, type PreparedJob } from "../planning/input_option.ts";
+import { asUsageError, filesReadBy, type PreparedJob } from "../planning/input_option.ts";
 import { refuseMispackedModels } from "../planning/mispacked_model.ts";
 import { checkOptions } from "../planning/option_check.ts";
 import { predictLineSpelling, readPredictLine } from "../planning/predict_line.ts";
@@ -71,8 +70,7 @@ export async function predictionCall(
   return {
     prepare: (maps, settings = []) => prepareChecked({ ...flags, maps }, settings, spelling),
     place: (job) => {
-      const videos = (job.videos ?? []).flatMap(({ local = [] }) => local);
-      const inputs = new FileSet([flags.file, ...Object.values(localFiles(job)).flat(), ...videos]);
+      const inputs = new FileSet([flags.file, ...filesReadBy(job)]);
       for (const file of replaced) {
         const input = inputs.find(join(dirname(output), file));
         if (input === undefined) continue;

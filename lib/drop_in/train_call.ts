@@ -7,14 +7,13 @@ import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { UsageError } from "../base/usage_error.ts";
 import { pathExistsSync } from "../os/disk/existence.ts";
-import { localFiles } from "../remote/run/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import { runNameOf } from "../protocol/given_name.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { decode } from "../protocol/decoding/decode.ts";
 import { type ClickLine, readClickLine } from "../planning/click_line.ts";
 import { readConfig } from "../planning/config_option.ts";
-import { asUsageError, type PreparedJob } from "../planning/input_option.ts";
+import { asUsageError, filesReadBy, type PreparedJob } from "../planning/input_option.ts";
 import { type ResultPlace, runTimestamp } from "../planning/result_place.ts";
 import { type TrainingOptions } from "../planning/training_inputs.ts";
 import { prepareTraining } from "../planning/training_request.ts";
@@ -210,7 +209,7 @@ function modelPlace(
   { config, hasPreviews }: { readonly config: string; readonly hasPreviews: boolean },
 ): ResultPlace {
   const { spec } = job;
-  const inputs = new FileSet([config, ...localFiles(job).inputs]);
+  const inputs = new FileSet([config, ...filesReadBy(job)]);
   const hasInput = REPLACED_FILES.some((name) => inputs.find(join(wanted, name)));
   let folder = wanted;
   if (hasInput || pathExistsSync(join(wanted, "best.ckpt"))) {

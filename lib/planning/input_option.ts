@@ -4,6 +4,7 @@ import { relative } from "node:path";
 import type { JobId } from "../base/id.ts";
 import type { UserNote } from "../base/note.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { localFiles } from "../remote/run/request_info.ts";
 import type { SeenFrames } from "../results/provenance.ts";
 import { type JobSpec, jobSpecSchema } from "../protocol/job/job_spec.ts";
 import type { Publication } from "../protocol/job/publication.ts";
@@ -127,4 +128,10 @@ export function checkedSpec(spec: Readonly<Record<string, unknown>>): JobSpec {
     : decoded.reason;
   if (decoded.ok && fault === undefined) return decoded.value;
   throw new UsageError(`The job is not valid: ${fault}`);
+}
+
+/** Returns the files on this computer that a job reads, which none of its results may replace. */
+export function filesReadBy(job: PreparedJob): string[] {
+  const videos = (job.videos ?? []).flatMap(({ local = [] }) => local);
+  return [...Object.values(localFiles(job)).flat(), ...videos];
 }

@@ -1,5 +1,6 @@
 /** Defines the settings and their valid values. */
 
+import { join } from "node:path";
 import { z } from "zod";
 import { parseAddress } from "../base/address.ts";
 import type { RoomId } from "../base/id.ts";
@@ -210,6 +211,11 @@ export type Environment = (name: string) => string | undefined;
 /** Returns the folder for this installation's keys and state. */
 export function installationFolder(env: Environment): string {
   return requireFolders(env).data;
+}
+
+/** Returns the folder with the job records of the installation in `home`. */
+export function jobsFolderIn(home: string): string {
+  return join(home, "jobs");
 }
 
 /** Returns the folder of this installation's `config.toml`. */

@@ -1,20 +1,18 @@
 /** Reads a task's results for the page, and lists the files that the page may load. */
 
 import { join } from "node:path";
+import { readTrainedModels } from "../api/result_reading.ts";
 import { videoTitle } from "../client/view/job_names.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../text/amount.ts";
 import { cleanText } from "../text/terminal_text.ts";
-import { readModelQuality } from "../planning/model_quality.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { cropBox } from "../sleap/labels/core/video_crop.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { PredictionPreview } from "../sleap/labels/preview_schema.ts";
-import { readTrainings } from "../sleap/labels/result_contents.ts";
 import type { Proofreading } from "../sleap/quality/core/proofreading.ts";
 import { isPredictionsFile } from "../sleap/runner/result_files.ts";
-import { earlierEpochs } from "./earlier_epochs.ts";
 import { pageMetricsOf } from "./model_figures.ts";
 import { type OfferedFile, offeredFiles } from "./offered_files.ts";
 import type { PagePredictions, PageResults, PageTraining } from "./page/job_model.ts";
@@ -52,33 +50,17 @@ export async function readResults(
 ): Promise<ShownResults> {
   const problems: string[] = [];
   const unread = (reason: string) => void problems.push(cleanText(reason));
-  const isHere = results.readText === undefined;
   const images: string[] = [];
-  const records = await readTrainings(results, unread);
-  const metrics = await readModelQuality(results, unread);
-  const folders = new Set([...records, ...metrics].map(({ model }) => model));
-  const earlier = new Map<string, PageTraining["earlierCurve"]>();
-  for (const record of isHere ? records : []) {
-    const points = await earlierEpochs(join(results.folder, record.model), record, unread)
-      .catch((error: unknown) => unread(`Cannot read the earlier epochs: ${errorMessage(error)}`));
-    earlier.set(record.model, points ?? []);
-  }
-  const trainings = [...folders].map((folder): PageTraining => {
-    const { curve = [], config = "", images: saved = [] } = records.find(({ model }) =>
-      model === folder
-    ) ?? {};
-    const own = metrics.filter(({ model }) => model === folder);
-    return {
-      type: cleanText(own[0]?.type ?? modelTypeIn(config) ?? ""),
-      metrics: pageMetricsOf(own),
-      curve,
-      earlierCurve: earlier.get(folder) ?? [],
-      config: config.split("\n").map(cleanText).join("\n"),
-      images: (isHere ? saved : []).map(({ path, epoch, split }) => (
-        { number: images.push(join(results.folder, path)) - 1, epoch, split }
-      )),
-    };
-  });
+  const trainings = (await readTrainedModels(results, unread)).map((model): PageTraining => ({
+    type: cleanText(model.metrics[0]?.type ?? modelTypeIn(model.config) ?? ""),
+    metrics: pageMetricsOf(model.metrics),
+    curve: model.curve,
+    earlierCurve: model.earlierCurve,
+    config: model.config.split("\n").map(cleanText).join("\n"),
+    images: model.images.map(({ path, epoch, split }) => (
+      { number: images.push(join(results.folder, path)) - 1, epoch, split }
+    )),
+  }));
   const { proofreading } = context;
   const offered = await offeredFiles(results, proofreading);
   const played = offered.find(({ local }) => local !== undefined && local === proofreading?.file) ??

@@ -1,10 +1,11 @@
 /** Turns a snapshot of the room into what the page shows. Pure. */
 
+import { queuedRequests } from "../client/view/active_runs.ts";
 import { roomGpus } from "../client/view/room_gpus.ts";
 import { isJobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { groupedSentences } from "../remote/run/message_groups.ts";
-import { type QueueStatus, queueStatusOf } from "../remote/run/queue_status.ts";
+import type { QueueStatus } from "../remote/run/queue_status.ts";
 import { weekStarts } from "../remote/record/week.ts";
 import { freeTimeText } from "../remote/room/free_time_text.ts";
 import type { MonitoredRoom } from "../remote/monitor/room_monitor.ts";
@@ -12,7 +13,6 @@ import { usageByPerson } from "../mesh/ledger/usage.ts";
 import { personOf } from "../protocol/member/person.ts";
 import { namesAmong } from "../protocol/name/peer_name.ts";
 import { cleanText } from "../text/terminal_text.ts";
-import { ownerOf } from "../protocol/worker/queue_message.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
 import type { PageModel, PageRequest, PageUsage } from "./page/model.ts";
 import { pageEventsOf } from "./page_events.ts";
@@ -60,25 +60,16 @@ function warningOf({ list, listAgeMs }: MonitoredRoom): string {
 }
 
 function queueOf(room: ShownRoom, nowMs: number): PageRequest[] {
-  const { list } = room;
-  return (list.waiting ?? []).map((request) => {
-    const { job_id: id, queued_at_ms: sinceMs, needs, is_present } = request;
-    const name = cleanText(runTitle(id, undefined, room));
-    const row = { id, name, owner: cleanText(personOf(ownerOf(request))), sinceMs };
-    if (!is_present) {
-      return {
-        ...row,
-        place: null,
-        reasons: ["The computer that submitted this job is offline. The job keeps its place."],
-      };
-    }
-    const status = queueStatusOf(list, id, needs);
-    return {
-      ...row,
-      place: status.position ?? null,
-      reasons: waitReasonSentences(status, room, nowMs),
-    };
-  });
+  return queuedRequests(room.list).map((request) => ({
+    id: request.jobId,
+    name: cleanText(runTitle(request.jobId, undefined, room)),
+    owner: cleanText(personOf(request.party)),
+    sinceMs: request.startedAtMs,
+    place: request.position ?? null,
+    reasons: request.detail === "away"
+      ? ["The computer that submitted this job is offline. The job keeps its place."]
+      : waitReasonSentences(request.queueStatus, room, nowMs),
+  }));
 }
 
 /** Returns why a queued job does not run yet. */

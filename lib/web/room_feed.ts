@@ -5,7 +5,7 @@ import { Failure } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import { type Instant, msBetween, SECOND_MS } from "../base/time.ts";
 import { LinkedSession } from "../remote/room/linked_session.ts";
-import { RoomMonitor, type WantedRun } from "../remote/monitor/room_monitor.ts";
+import type { WantedRun } from "../remote/monitor/room_monitor.ts";
 import { systemClock } from "../os/clock.ts";
 import { EarlierModels } from "./earlier_models.ts";
 import { JobSource } from "./job_source.ts";
@@ -60,14 +60,15 @@ export class RoomFeed {
         [this.#jobs, this.#titles] = [jobs, taskTitles(jobs)];
       }
     };
-    const monitor = new RoomMonitor(linked, options, () => this.#wantedRuns()).run((snapshot) => {
+    const monitor = await this.#room.monitor(linked, options.signal, () => this.#wantedRuns());
+    const monitoring = monitor.run((snapshot) => {
       const earlierModels = earlier.update(snapshot, isOurs);
       const isServerDown = linked.session.outage?.kind === "server_unreachable";
       this.#snapshot = { ...snapshot, earlierModels, titles: this.#titles, isServerDown };
       if (this.#jobs !== undefined) this.#ready.resolve();
       show(pageModelOf(this.#snapshot, this.#jobs, Date.now()));
     });
-    await Promise.all([list(), monitor].map((one) => one.catch((error) => failed.abort(error))));
+    await Promise.all([list(), monitoring].map((one) => one.catch((error) => failed.abort(error))));
     if (!signal.aborted) failed.signal.throwIfAborted();
   }
 

@@ -1,54 +1,67 @@
-/** Keeps the front ends on the job API: they submit, follow and end jobs only through `Room` and `Job`. */
+/**
+ * Keeps the front ends on `lib/api`: it is their only way to jobs, models, results and studies. The
+ * rule lists what else they may import, so a new module is closed to them until it is listed.
+ */
 
+import { isPure } from "./purity.ts";
 import { type Fault, rule } from "./rule.ts";
 import { isRelative, onMention, targetOf } from "./specifier.ts";
 
-const FRONT_ENDS = ["lib/cli/", "lib/drop_in/", "lib/web/", "lib/demo/"];
+const FRONT_ENDS = ["lib/cli/", "lib/drop_in/", "lib/downloader/", "lib/web/", "lib/demo/"];
 
-/** The folders that implement jobs. */
-const INTERNALS = [
-  "lib/client/submit/",
-  "lib/client/follow/",
-  "lib/client/tasks/",
-  "lib/client/compat/",
-  "lib/client/connection/",
-  "lib/client/local/",
-  "lib/keeper/",
-  "lib/remote/run/",
-  "lib/results/",
+/** Open to every front end, as are types and pure code. */
+const OPEN = [
+  ...FRONT_ENDS,
+  "lib/api/",
+  // How a job is described, and how it is shown.
+  "lib/planning/job_description.ts",
+  "lib/planning/unconfirmed_videos.ts",
+  "lib/client/view/",
+  // A room's members, workers, ledger and timelines.
+  "lib/remote/room/",
+  "lib/remote/record/",
+  // The other programs that a command starts.
+  "lib/service/",
+  "lib/load/",
+  "lib/legacy/",
+  "lib/worker/",
+  "lib/pool/",
+  "lib/doctor/",
+  "signaling/",
+  // Foundations.
+  "lib/files/",
+  "lib/net/",
+  "lib/settings/",
+  "lib/sleap/",
+  "lib/os/",
+  "lib/protocol/",
+  "deno.json",
 ];
 
-/** Exceptions in those folders that do not act on jobs: rules, wording and local file formats. */
-const PASSIVE = [
-  "lib/client/local/usual_names.ts",
-  "lib/keeper/core/",
-  "lib/keeper/disk_usage.ts",
-  "lib/results/provenance.ts",
-  "lib/remote/run/queue_status.ts",
-  "lib/remote/run/refusal.ts",
-  "lib/remote/run/request_info.ts",
-  "lib/results/result_layout.ts",
-  "lib/remote/run/message_groups.ts",
-];
+/** These prepare a job from another program's command line or for its protocol, with `lib/planning`. */
+const TRANSLATORS = ["lib/drop_in/", "lib/cli/legacy/"];
 
 function isTypeOnly(node: Deno.lint.Node): boolean {
   return node.type === "TSImportType" ||
     (node.type === "ImportDeclaration" && node.importKind === "type");
 }
 
+function isIn(prefixes: readonly string[], path: string): boolean {
+  return prefixes.some((prefix) => path.startsWith(prefix));
+}
+
 function jobApiFault(importer: string, specifier: string): Fault | undefined {
-  const isIn = (prefixes: readonly string[], path: string): boolean =>
-    prefixes.some((prefix) => path.startsWith(prefix));
   if (!isIn(FRONT_ENDS, importer) || !isRelative(specifier)) return undefined;
   const target = targetOf(importer, specifier);
-  if (!isIn(INTERNALS, target) || isIn(PASSIVE, target)) return undefined;
+  if (isIn(OPEN, target) || isPure(target)) return undefined;
+  if (isIn(TRANSLATORS, importer) && target.startsWith("lib/planning/")) return undefined;
   return {
     message: `A front end may import only types from ${target}`,
-    hint: "Use a method of Room or Job in lib/api, and add one if it is missing",
+    hint: "Use Room, Job, LocalJobs or Planner in lib/api, and add a method if it is missing",
   };
 }
 
-/** Forbids front ends to import the code behind `Room` and `Job`. */
+/** Forbids front ends to import the code behind `lib/api`. */
 export const jobApi: Deno.lint.Rule = rule((path, report) =>
   onMention(({ specifier, node }) => {
     if (specifier === undefined || isTypeOnly(node)) return;

@@ -7,11 +7,15 @@
 import { rule } from "./rule.ts";
 import { isRelative, onMention, targetOf } from "./specifier.ts";
 
-/** Pure folders besides those named `core`. */
-const PURE_FOLDERS = [
+/** Pure folders and files besides the folders named `core`. */
+const PURE_PATHS = [
   "lib/base/",
   "lib/text/",
   "lib/mesh/",
+  "lib/planning/sweep_cells.ts",
+  "lib/remote/run/message_groups.ts",
+  "lib/remote/run/refusal.ts",
+  "lib/results/result_layout.ts",
   "lib/sleap/config/",
   "lib/sleap/runner/",
   "signaling/ownership/",
@@ -20,9 +24,10 @@ const PURE_FOLDERS = [
 /** Folders that pure code may also import, for their schemas, types and texts. */
 const DECLARATIONS = ["lib/protocol/", "lib/sleap/python/", "signaling/"];
 
-function isPure(path: string): boolean {
+/** Returns whether this rule applies to a file. */
+export function isPure(path: string): boolean {
   return /^lib\/(\w+\/)+core\//.test(path) ||
-    PURE_FOLDERS.some((folder) => path.startsWith(folder));
+    PURE_PATHS.some((prefix) => path.startsWith(prefix));
 }
 
 /** Each forbidden global, and what to use instead. */

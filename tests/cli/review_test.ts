@@ -4,7 +4,7 @@ import { doesNotMatch, equal, match } from "node:assert/strict";
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { enter } from "../../lib/cli/dispatch.ts";
-import { jobsFolderIn } from "../../lib/client/jobs_folder.ts";
+import { jobsFolderIn } from "../../lib/settings/setting.ts";
 import { LocalStore } from "../../lib/client/local/local_store.ts";
 import { newJobId } from "../../lib/os/random_ids.ts";
 import { borrowResultReader } from "../../lib/sleap/labels/result_reader.ts";

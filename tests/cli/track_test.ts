@@ -3,7 +3,7 @@
 import { deepEqual, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { parse } from "@optique/core/parser";
-import { planContext } from "../../lib/cli/job/job_planning.ts";
+import { openPlanner } from "../../lib/cli/job/job_planning.ts";
 import { describeTracking, trackParser } from "../../lib/cli/track.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { planFolders, planJob } from "../../lib/planning/job_plan.ts";
@@ -29,7 +29,7 @@ async function plan(folder: string, line: string, types = ["bottomup"], notes: s
   ok(typed.success);
   const io = fakeIo({ env: { SLEAP_RTC_HOME: folder } });
   const description = await describeTracking(typed.value, io);
-  const context = await planContext(typed.value, io);
+  const { context } = await openPlanner(typed.value, io);
   return await (typed.value.watch ? planFolders : planJob)(description, {
     ...context,
     tell: (note) => notes.push(note),

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
-import { lacksAccuracy, readFindings } from "../../lib/client/view/prediction_accuracy.ts";
+import { lacksAccuracy, readFindings } from "../../lib/results/prediction_accuracy.ts";
 import type { SeenFrames } from "../../lib/results/provenance.ts";
 import { prepareTracking } from "../../lib/planning/tracking_request.ts";
 import { ACCURACY_NAME } from "../../lib/sleap/runner/result_files.ts";

@@ -1,7 +1,7 @@
 /** The one process per installation that downloads the results of all detached jobs. */
 
 import { join } from "node:path";
-import { jobsFolderIn } from "../../client/jobs_folder.ts";
+import { jobsFolderIn } from "../../settings/setting.ts";
 import { Room } from "../../api/room.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { SILENT_LOG } from "../../base/log.ts";

@@ -18,13 +18,12 @@ import { trainCall } from "../../drop_in/train_call.ts";
 import type { TrainerCall } from "../../drop_in/trainer_call.ts";
 import { jsonText } from "../../text/terminal_text.ts";
 import { parseJobOptions } from "../../planning/job_description.ts";
-import { planSingle } from "../../planning/job_plan.ts";
 import { UnconfirmedVideos } from "../../planning/unconfirmed_videos.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import { shellWords } from "../../sleap/runner/exported_prediction.ts";
 import { failureReportOf } from "../command/failure_report.ts";
 import { UNATTENDED_REATTACH } from "../job/job_option.ts";
-import { planContext, sendPlanned } from "../job/job_planning.ts";
+import { openPlanner, sendPlanned } from "../job/job_planning.ts";
 import { requireOneWait, submissionOptions } from "../job/job_submission.ts";
 import { withAcceptedVideos } from "../job/video_question.ts";
 import { logOptions } from "../option/log_option.ts";
@@ -80,11 +79,11 @@ export async function runInRoom(line: CalledLine, io: Io): Promise<number> {
     for (const warning of call.warnings ?? []) trainer.io.err(warning);
     requireOneWait(flags);
     // The drop-in prints the trainer's whole output, so it is never quiet.
-    const context = await planContext(flags, trainer.io, true);
+    const planner = await openPlanner(flags, trainer.io, true);
     const send = async (accepted: readonly PathMap[]) => {
       const maps = [...mapsOf(flags.maps), ...accepted];
-      await using plan = await planSingle(parseJobOptions({ ...flags, maps }), context, {
-        prepare: () => call.prepare(maps, context.maps),
+      await using plan = await planner.single(parseJobOptions({ ...flags, maps }), {
+        prepare: () => call.prepare(maps, planner.context.maps),
         place: call.place,
       });
       const submit = (prepared: PreparedPlan, room: Room) =>

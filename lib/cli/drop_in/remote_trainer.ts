@@ -2,17 +2,12 @@
  * Makes a remote job behave like a local trainer in its output, its files and how it is stopped.
  */
 
-import { partialPredictionsIn, StoppedVideo } from "../../client/view/partial_results.ts";
 import { join } from "node:path";
 import type { Room } from "../../api/room.ts";
-import { takeUsualNames } from "../../client/local/usual_names.ts";
 import type { PreparedPlan } from "../../client/submit/prepared_plan.ts";
-import { requireExports } from "../../client/view/export_failure.ts";
-import { resultOf } from "../../client/view/follow_result.ts";
 import { onlyProgress } from "../../client/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
-import { recordedOutcomes } from "../../results/provenance.ts";
 import { placeOfResult } from "../../results/result_layout.ts";
 import { LossViewer } from "../../drop_in/loss_viewer.ts";
 import { PreviewFolder } from "../../drop_in/preview_folder.ts";
@@ -21,7 +16,6 @@ import { systemClock } from "../../os/clock.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import type { ResultPlace } from "../../planning/result_place.ts";
-import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { printable } from "../../worker/core/output/output_lines.ts";
 import { Detachment } from "../job/detachment.ts";
 import { printMissingVideos } from "../job/job_screens.ts";
@@ -115,19 +109,7 @@ export class RemoteTrainer {
       this.#show(event);
     };
     try {
-      const result = resultOf(await room.newJob(plan).follow({ watch: onlyProgress(watch) }));
-      // A script would go on with its usual file, which is missing or old.
-      const partial = partialPredictionsIn(result);
-      if (partial !== undefined) throw new StoppedVideo(partial);
-      const warnings = await readWarnings(result);
-      const outcomes = await recordedOutcomes(result);
-      for (const [name, aside] of await takeUsualNames(result, call)) {
-        this.io.err(
-          `Kept the earlier ${join(result.folder, name)} as ${aside}, ` +
-            "because it was edited or has no provenance record.",
-        );
-      }
-      requireExports(result.folder, warnings, outcomes);
+      await room.newJob(plan).followAs(call, { watch: onlyProgress(watch) }, this.io.err);
       return EXIT.ok;
     } catch (error) {
       printMissingVideos(error, false, this.io);

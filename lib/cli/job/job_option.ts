@@ -4,14 +4,14 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
-import { jobsFolderIn } from "../../client/jobs_folder.ts";
-import type { LocalJobs } from "../../client/local_jobs.ts";
+import type { LocalJobs } from "../../api/local_jobs.ts";
 import type { JobView } from "../../client/view/task_view.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { firstOccupant } from "../../os/folder_occupant.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { secondsValue } from "../option/duration_value.ts";
 import { nameValue } from "../option/name_value.ts";
 import { roomLayer } from "../option/room_option.ts";
@@ -63,7 +63,7 @@ export async function resolveJobId(
   flags: JobSessionFlags & { readonly job: string | undefined },
   io: Io,
 ): Promise<JobId> {
-  return await (await localJobsOf(io)).find(flags.job, io.err, () => listRoomJobs(flags, io));
+  return await (await localJobsOf(io)).find(flags.job, () => listRoomJobs(flags, io));
 }
 
 /** Like {@linkcode resolveJobId} for several names. A job that is named twice is returned once. */
@@ -75,7 +75,7 @@ export async function resolveJobIds(
   const ids: JobId[] = [];
   let listing: ReturnType<typeof listRoomJobs> | undefined;
   for (const text of flags.jobs) {
-    ids.push(await local.find(text, io.err, () => listing ??= listRoomJobs(flags, io)));
+    ids.push(await local.find(text, () => listing ??= listRoomJobs(flags, io)));
   }
   return [...new Map(ids.map((id) => [jobOfRunId(id), id])).values()];
 }
@@ -99,7 +99,7 @@ export async function resolveStudyJobId(
   io: Io,
 ): Promise<JobId> {
   if (flags.job !== undefined) return await resolveJobId(flags, io);
-  const { home, job } = await (await localJobsOf(io)).lastJob(Deno.cwd(), "any", io.err);
+  const { home, job } = await (await localJobsOf(io)).lastJob(Deno.cwd(), "any");
   if (job !== undefined || home === undefined) return job ?? await resolveJobId(flags, io);
   throw new UsageError(
     `This computer has submitted no job of the study in ${home}. Name a job from \`sleap-rtc jobs\`.`,
@@ -107,9 +107,9 @@ export async function resolveStudyJobId(
 }
 
 export async function localJobsOf(io: Io): Promise<LocalJobs> {
-  const { installationFolder } = await import("../../settings/config.ts");
-  const { LocalJobs } = await import("../../client/local_jobs.ts");
-  return new LocalJobs(jobsFolderIn(installationFolder(io.env)));
+  const { installationFolder, jobsFolderIn } = await import("../../settings/setting.ts");
+  const { LocalJobs } = await import("../../api/local_jobs.ts");
+  return new LocalJobs(jobsFolderIn(installationFolder(io.env)), (note) => io.err(cleanText(note)));
 }
 
 export function reattachMsOf({ reattach }: { readonly reattach: number }): number {

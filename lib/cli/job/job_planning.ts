@@ -1,17 +1,12 @@
 /** Supplies the settings and models for planning a job, and submits or dry-runs the plan. */
 
+import { type PlanSettings, readPlanSettings } from "../../api/plan_settings.ts";
+import type { Planner } from "../../api/planner.ts";
 import type { Room } from "../../api/room.ts";
 import type { NoteListener } from "../../base/note.ts";
-import type { LocalModels } from "../../client/models/local_models.ts";
-import {
-  chooseModels,
-  chooseResumed,
-  type ModelSources,
-} from "../../client/models/model_choice.ts";
 import type { PreparedPlan } from "../../client/submit/prepared_plan.ts";
-import { openMounts } from "../../files/mounts/configured_mounts.ts";
 import { dropPermissions, keepPermissionsFor } from "../../os/permissions.ts";
-import type { JobPlan, PlanContext } from "../../planning/job_plan.ts";
+import type { JobPlan } from "../../planning/job_plan.ts";
 import { loadConfig } from "../../settings/config.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import { mountsOf } from "../option/mount_option.ts";
@@ -66,40 +61,32 @@ export function sendPlanned(
 /**
  * Loads the settings for planning a job, such as mounts and path maps.
  *
- * @param isVerbose Whether to print the notes that need no action.
  * @throws {ConfigError} If a setting is invalid.
  */
-export async function planContext(
-  flags: SubmissionFlags,
+export async function planSettings(
+  flags: Pick<SubmissionFlags, "mounts" | "verbose"> & { readonly dryRun?: boolean },
   io: Io,
-  isVerbose = flags.verbose || flags.dryRun,
-): Promise<PlanContext> {
-  const { mounts = [] } = flags;
+): Promise<PlanSettings> {
+  const { mounts = [], verbose, dryRun = false } = flags;
   const mounted = { "worker.mounts": { value: mountsOf(mounts), from: "--mount" } };
-  const settings = await loadConfig(mounts.length === 0 ? {} : mounted, io.env);
+  const config = await loadConfig(mounts.length === 0 ? {} : mounted, io.env);
   const tell: NoteListener = (note, kind) =>
-    kind === "detail" ? printDetail(cleanText(note), isVerbose, io) : io.err(cleanText(note));
-  const ask = <T>(query: (room: Room) => Promise<T>) =>
-    withRoom({ ...flags, keepsRights: true }, io, query);
-  const modelSources = async (): Promise<ModelSources> => ({
-    local: await openLocalModels(io),
-    publishedModels: () => ask((room) => room.publishedModels()),
-    trainingFault: (jobId) => ask((room) => room.trainingFault(jobId)),
-    tell,
-  });
-  return {
-    maps: settings.get("maps")?.value ?? [],
-    ignoreFlags: settings.get("ignore_flags")?.value,
-    mounts: await openMounts(settings),
-    env: io.env,
-    tell,
-    trainingModels: (jobId, runner) => ask((room) => room.trainingModels(jobId, runner)),
-    chooseModels: async (names) => chooseModels(names, await modelSources()),
-    chooseResumed: async (names) => chooseResumed(names, await modelSources()),
-  };
+    kind === "detail"
+      ? printDetail(cleanText(note), verbose || dryRun, io)
+      : io.err(cleanText(note));
+  return await readPlanSettings(config, { env: io.env, tell });
 }
 
-/** Returns this computer's models, which need no room. */
-export async function openLocalModels(io: Io): Promise<LocalModels> {
-  return (await localJobsOf(io)).models((note) => io.err(cleanText(note)));
+/** @param isVerbose Whether to print the notes that need no action. */
+export async function openPlanner(
+  flags: SubmissionFlags,
+  io: Io,
+  isVerbose = flags.verbose,
+): Promise<Planner> {
+  const { Planner } = await import("../../api/planner.ts");
+  return new Planner(
+    await planSettings({ ...flags, verbose: isVerbose }, io),
+    await localJobsOf(io),
+    (query) => withRoom({ ...flags, keepsRights: true }, io, query),
+  );
 }

@@ -1,6 +1,7 @@
 /** Gives a command its `Room`. Help and usage errors do not wait for the client code to load. */
 
-import type { PlanSettings, Room } from "../../api/room.ts";
+import type { PlanSettings } from "../../api/plan_settings.ts";
+import type { Room } from "../../api/room.ts";
 import type { Config } from "../../settings/config.ts";
 import type { Io } from "../terminal/io.ts";
 import type { JobSessionFlags } from "./job_setup.ts";

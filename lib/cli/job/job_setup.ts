@@ -1,7 +1,7 @@
 /** Loads what job commands need: the settings, identity, job records and log. */
 
 import type { RoomOptions } from "../../client/connection/job_context.ts";
-import { jobsFolderIn } from "../../client/jobs_folder.ts";
+import { jobsFolderIn } from "../../settings/setting.ts";
 import {
   type Config,
   installationFolder,

@@ -1,7 +1,5 @@
 /** Looks up job and worker names for shell completion. */
 
-import { jobsFolderIn } from "../../client/jobs_folder.ts";
-import { LocalJobs } from "../../client/local_jobs.ts";
 import type { NamedJob } from "../../client/tasks/job_lookup.ts";
 import { stateLabel } from "../../client/view/state_label.ts";
 import { SILENT_LOG } from "../../base/log.ts";
@@ -14,6 +12,7 @@ import { loadIdentity } from "../../settings/credentials.ts";
 import type { NameKind } from "../option/name_value.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
 import type { Io } from "../terminal/io.ts";
+import { localJobsOf } from "./job_option.ts";
 import { withRoom } from "./job_session.ts";
 
 /**
@@ -34,9 +33,9 @@ export async function knownNames(
   // Errors would garble the line being typed. The command itself will report them.
   const quiet = { ...io, err: () => {}, stdin: () => Promise.resolve("") };
   const flags = roomFlagsIn(words);
-  const stored = new LocalJobs(jobsFolderIn(installationFolder(io.env)));
+  const stored = await localJobsOf(quiet);
   if (kind === "JOB") {
-    const jobs = await askJobs(flags, quiet).catch(() => stored.list(quiet.err));
+    const jobs = await askJobs(flags, quiet).catch(() => stored.list());
     return new Map(
       jobs.flatMap(({ jobId, runName = jobId, standing, isOurs }) => [
         [isOurs ? runName : jobId, "run"],
@@ -46,7 +45,7 @@ export async function knownNames(
   }
   const room = await askRoom(flags, quiet).catch(() => undefined);
   if (room === undefined) {
-    const records = stored.runs(quiet.err);
+    const records = stored.runs();
     return new Map(records.map(({ worker }) => [workerArgument(worker), "used before"]));
   }
   const workers = room.workers.filter(({ status }) => status !== "left");

@@ -1,15 +1,12 @@
 /** Implements `results --open`: downloads the results and opens them in SLEAP. */
 
 import { join } from "node:path";
-import { jobsFolderIn } from "../../client/jobs_folder.ts";
-import { LocalJobs } from "../../client/local_jobs.ts";
 import { signalChild } from "../../os/platform/process_group.ts";
 import { selfCommand } from "../../os/self_command.ts";
-import { installationFolder } from "../../settings/config.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
-import { resolveStudyJobId } from "./job_option.ts";
+import { localJobsOf, resolveStudyJobId } from "./job_option.ts";
 import type { JobSessionFlags } from "./job_session.ts";
 import { openInSleap } from "./sleap_label.ts";
 
@@ -43,7 +40,7 @@ export async function fetchAndOpen(
   const { code } = await child.status;
   interruption.removeEventListener("abort", forwardSignal);
   if (code !== EXIT.ok) return code;
-  const jobs = new LocalJobs(jobsFolderIn(installationFolder(io.env)));
+  const jobs = await localJobsOf(io);
   const { folder, files: downloaded } = await jobs.results(jobId, flags.output);
   const corrected = downloaded && (await jobs.resultState(downloaded)).proofreading?.file;
   const [file] = downloaded === undefined

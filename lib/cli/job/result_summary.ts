@@ -1,32 +1,15 @@
 /** Prints the summary, warnings and advice for downloaded results. Reads only local files. */
 
 import { dirname, join } from "node:path";
-import type { ResultState } from "../../client/study/single_result.ts";
+import { type KnownResults, summarizeResults } from "../../api/result_reading.ts";
 import { requireExports } from "../../client/view/export_failure.ts";
 import { missingText } from "../../client/view/job_models.ts";
-import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
-import { lacksAccuracy, readFindings } from "../../client/view/prediction_accuracy.ts";
-import { readModelQuality } from "../../planning/model_quality.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
-import { recordedOutcomes } from "../../results/provenance.ts";
-import type { SavedResults } from "../../results/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { cleanText } from "../../text/terminal_text.ts";
-import { type Study, studyOf, trackAdvice } from "../../planning/study.ts";
-import { SWEEP_TABLE } from "../../planning/sweep_table.ts";
-import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
-import {
-  predictionsIn,
-  readTrainings,
-  type TrainingRecord,
-} from "../../sleap/labels/result_contents.ts";
-import { countForeignPredictions } from "../../sleap/labels/result_reader.ts";
-import { assessQuality } from "../../sleap/quality/quality_rules.ts";
+import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { isAnyMeasured } from "../../sleap/quality/quality_table.ts";
-import { downloadedQuality } from "../../sleap/quality/result_quality.ts";
-import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
-import { marksModelFolder } from "../../sleap/runner/result_files.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { printBatchQuality } from "../batch/batch_summary.ts";
 import type { Io, Writers } from "../terminal/io.ts";
@@ -42,13 +25,10 @@ const NO_ACCURACY =
   "If you have one, see `sleap-rtc logs`.";
 
 /** Downloaded results. */
-export interface LocalResults extends SavedResults, Pick<Measured, "missing"> {
+export interface LocalResults extends KnownResults, Pick<Measured, "missing"> {
   readonly jobId?: JobId;
   /** Set if the training diverged. */
   readonly isDiverged?: true;
-  /** How its job was submitted, if that was on this computer. */
-  readonly description?: unknown;
-  readonly state?: ResultState;
 }
 
 /** Returns the last line for results. `found` counts their predictions. */
@@ -70,22 +50,13 @@ export async function printResults<Result extends LocalResults>(
   io: Writers,
 ): Promise<void> {
   const showPath = pathStyle(io);
-  const found = await countResultPredictions(result, io);
-  const metrics = await readModelQuality(result, (reason) => io.err(cleanText(reason)));
-  const { warnings: saved, accuracy } = await readFindings(result);
-  const predictionWarnings = found === undefined
-    ? []
-    : foundWarnings(found, accuracy).map((text) => cleanText(text));
-  const warnings = [...saved, ...predictionWarnings, ...result.state?.warnings ?? []];
+  const summary = await summarizeResults(result, (reason) => io.err(cleanText(reason)));
+  const { found, metrics, accuracy, warnings, outcomes, pair, quality, advice } = summary;
   const measured = {
     ...metrics.length > 0 && { metrics },
     ...warnings.length > 0 && { warnings },
     ...accuracy && { accuracy },
   };
-  const pair = isJson ? [] : await pairTrainings(result, io);
-  const study = studyOf(result.description);
-  const quality = found === undefined ? [] : await resultQuality(result, study);
-  const outcomes = await recordedOutcomes(result);
   const failed = failedExports(warnings, outcomes);
   if (failed.length === 0) {
     const info = { ...measured, ...isAnyMeasured(quality) && { quality } };
@@ -96,13 +67,12 @@ export async function printResults<Result extends LocalResults>(
   }
   requireExports(result.folder, warnings, outcomes);
   if (isJson) return;
-  const advice = found && trackAdvice(study, [found]);
   for (
     const line of [
       ...showsDetails(io, verbose) ? pair.map(trainingLine) : [],
       ...metricsLines(metrics),
       ...accuracy ? accuracyLines(accuracy, showPath) : [],
-      ...await lacksAccuracy(result) ? [NO_ACCURACY] : [],
+      ...summary.lacksAccuracy ? [NO_ACCURACY] : [],
       ...qualityLines(quality, { jobId: result.jobId, found: found ? [found] : [], showPath }),
       ...advice ? [advice] : [],
       ...adviceLines(result, found, showPath),
@@ -125,37 +95,6 @@ export function doneReporter(
     io.reached?.({ standing: "done", jobId, folder, summary });
     return jobReport(result, isJson, found, pathStyle(io));
   };
-}
-
-/** Counts the predictions in the results. Returns `undefined` if there are no readable ones. */
-async function countResultPredictions(
-  results: LocalResults,
-  io: Writers,
-): Promise<PredictionCount | undefined> {
-  const paths = predictionsIn(results);
-  if (paths.length === 0) return undefined;
-  try {
-    return await countForeignPredictions(paths);
-  } catch (error) {
-    const reason = errorMessage(error);
-    io.err(cleanText(`Cannot count the animals in ${paths.join(", ")}: ${reason}`));
-    return undefined;
-  }
-}
-
-/** Returns the trainings of a model pair. A sweep is skipped, because it has its own table. */
-async function pairTrainings(results: LocalResults, io: Writers): Promise<TrainingRecord[]> {
-  if (results.files.some(({ path }) => path.endsWith(SWEEP_TABLE))) return [];
-  const trainings = await readTrainings(results, (reason) => io.err(cleanText(reason)));
-  return trainings.length > 1 ? trainings : [];
-}
-
-/** Returns the quality of a tracking job's predictions, and nothing for a training job. */
-async function resultQuality(results: LocalResults, study: Study): Promise<VideoQuality[]> {
-  if (results.files.some(({ path }) => marksModelFolder(path))) return [];
-  const { proofreading } = results.state ?? {};
-  const found = { ...await downloadedQuality(results), ...proofreading && { proofreading } };
-  return assessQuality([{ video: undefined, taskId: undefined, ...found }], study.ignoredFlags);
 }
 
 function adviceLines(

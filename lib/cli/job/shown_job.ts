@@ -149,7 +149,7 @@ export async function requireFreeResultsFolder(
   } finally {
     const folder = await job.ownFolder(output);
     if (folder !== undefined) {
-      await requireNewFolder(folder).catch(async (error: unknown) => {
+      await requireNewFolder(folder).catch((error: unknown) => {
         if (error instanceof UsageError) job.recordRefusal(error.message);
         throw error;
       });

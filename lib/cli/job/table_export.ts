@@ -1,25 +1,22 @@
 /** Runs `export`, and prints its outcome. The room is loaded only if a worker has work to do. */
 
 import { basename } from "node:path";
-import { jobsFolderIn } from "../../client/jobs_folder.ts";
 import type { ExportReport, TableJob, TableOutcome } from "../../client/tables/export_contract.ts";
-import { exportStudy, requireTables } from "../../client/tables/study_export.ts";
 import { count } from "../../text/amount.ts";
 import { systemClock } from "../../os/clock.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { cleanText, jsonText } from "../../text/terminal_text.ts";
-import { installationFolder } from "../../settings/setting.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { PhaseScreen } from "../view/phase_screen.ts";
+import { localJobsOf } from "./job_option.ts";
 import type { ExportFlags } from "./table_job.ts";
 import type { StudyFile } from "../../client/tables/core/file_accounts.ts";
 
 /** @throws {UsageError | Failure} If a recording has no current table. */
 export async function exportTables(flags: ExportFlags, io: Io): Promise<number> {
   using screen = new PhaseScreen(io, systemClock, flags);
-  const report = await exportStudy(flags, {
-    jobsFolder: jobsFolderIn(installationFolder(io.env)),
+  await (await localJobsOf(io)).export(flags, {
     signal: io.interruption(),
     tell: (note) => screen.io.err(cleanText(note)),
     show: (name, progress) => screen.show(name, progress),
@@ -28,7 +25,12 @@ export async function exportTables(flags: ExportFlags, io: Io): Promise<number> 
       return (await loadConfig({}, io.env)).get("ignore_flags")?.value ?? [];
     },
     run: (job) => runJob(job, flags, io),
-  });
+  }, (report) => printReport(report, flags, io));
+  return EXIT.ok;
+}
+
+/** Returns whether the user has seen the report's problems. */
+function printReport(report: ExportReport, flags: ExportFlags, io: Io): boolean {
   const { problems, jobError, hasCombined: _, ...fields } = report;
   for (const warning of report.warnings) io.err(`Warning: ${cleanText(warning)}`);
   if (flags.verbose && !flags.json) { for (const file of report.files) io.err(accountLine(file)); }
@@ -39,8 +41,7 @@ export async function exportTables(flags: ExportFlags, io: Io): Promise<number> 
     else if (changes !== "") io.out(changes);
     for (const line of problems) io.err(line.replace(/\S.*/s, (text) => cleanText(text)));
   }
-  requireTables(report, !flags.json);
-  return EXIT.ok;
+  return !flags.json;
 }
 
 function accountLine({ file, state, reason, recording }: StudyFile): string {

@@ -4,7 +4,7 @@ import type { ExportOptions } from "../../api/contract.ts";
 import type { TableJob, TableOutcome } from "../../client/tables/export_contract.ts";
 import { keepPermissionsFor } from "../../os/permissions.ts";
 import type { Io } from "../terminal/io.ts";
-import { planContext } from "./job_planning.ts";
+import { planSettings } from "./job_planning.ts";
 import { JobScreens } from "./job_screens.ts";
 import { type JobSessionFlags, withRoom } from "./job_session.ts";
 import { count } from "../../text/amount.ts";
@@ -20,7 +20,7 @@ export async function followTableJob(
 ): Promise<readonly TableOutcome[]> {
   // A measurement's notes, such as that a file has failed, would seem to be about the tables.
   const isQuiet = job.onlyMeasures && !flags.verbose;
-  const context = await planContext({ ...flags, dryRun: false }, io);
+  const context = await planSettings(flags, io);
   const settings = isQuiet ? { ...context, tell: () => {} } : context;
   keepPermissionsFor([job.output, ...job.files]);
   // Keep the job's events off standard output, which carries only the export's outcome.

@@ -3,8 +3,8 @@
  * configuration or output.
  */
 
-import { jobsFolderIn } from "../../client/jobs_folder.ts";
-import { LocalJobs } from "../../client/local_jobs.ts";
+import { jobsFolderIn } from "../../settings/setting.ts";
+import { LocalJobs } from "../../api/local_jobs.ts";
 import { diagnose } from "../../doctor/diagnosis.ts";
 import { withSharedName } from "../../protocol/job/shared_name.ts";
 import { readLedger } from "../../remote/record/room_ledger.ts";
@@ -70,9 +70,9 @@ export async function collectBundle(
   return bundle;
 }
 
-async function sentJobs(home: string): Promise<unknown> {
+function sentJobs(home: string): unknown {
   const unreadable: string[] = [];
-  const records = new LocalJobs(jobsFolderIn(home)).runs((why) => unreadable.push(why));
+  const records = new LocalJobs(jobsFolderIn(home), (why) => unreadable.push(why)).runs();
   const sent = records.map(({ job_id, worker, started_at_ms, standing }) => (
     { job_id, worker, started_at_ms, standing }
   ));

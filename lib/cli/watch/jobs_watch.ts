@@ -19,8 +19,6 @@ import { LiveArea } from "../terminal/live_area.ts";
 export interface JobsWatchOptions {
   readonly json: boolean;
   readonly query: JobQuery;
-  /** Adds what only workers know. */
-  complete(jobs: JobView[]): Promise<JobView[]>;
   lines(jobs: readonly JobView[]): readonly string[];
 }
 
@@ -45,7 +43,7 @@ export async function watchJobs(display: JobsWatchOptions, room: Room, io: Io): 
   let printed = "";
   try {
     for await (const listed of room.watch({ ...display.query, unread }, note)) {
-      const jobs = await display.complete(listed);
+      const jobs = await room.complete(listed);
       const state = JSON.stringify(jobs.map((job) => {
         const { jobId, worker, position, counts, keepers, tasks, flags, flaggedTasks } = job;
         const epochs = display.json ? job.epochs : tasks.map((task) => task.epochs);

@@ -1,8 +1,7 @@
 /** Watches a room for `top`, and shows it live or once, as text or JSON. */
 
+import { Room } from "../../api/room.ts";
 import type { RoomOptions } from "../../client/connection/job_context.ts";
-import { LocalJobs } from "../../client/local_jobs.ts";
-import { ProgressPoll } from "../../remote/monitor/progress_poll.ts";
 import { videoTitle } from "../../client/view/job_names.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
@@ -44,8 +43,8 @@ export async function showTop(mode: TopMode, options: RoomOptions, io: Io): Prom
   await using linked = await LinkedSession.open(options);
   const over = new AbortController();
   const signal = AbortSignal.any([options.signal, over.signal]);
-  await using poll = new ProgressPoll({ ...options, signal });
-  const room = new TopRoom(linked, { ...options, signal }, poll);
+  await using jobs = new Room({ ...options, signal });
+  const room = new TopRoom(linked, jobs);
   const guarded = abortOnBrokenPipe(io, over);
   try {
     switch (mode) {
@@ -108,8 +107,7 @@ class TopRoom {
   changed: () => void = () => {};
   readonly #session: LinkedSession["session"];
   readonly #watch: RoomWatch;
-  readonly #records: LocalJobs;
-  readonly #poll: ProgressPoll;
+  readonly #room: Room;
   readonly #over: Promise<void>;
   /** Resolves once a worker is watched, or with the reason why none can be. */
   readonly #watched = Promise.withResolvers<Failure | undefined>();
@@ -119,10 +117,10 @@ class TopRoom {
   #now: LinkSample | undefined;
   #jobs: Pick<TopView, "progress" | "reported"> = { progress: new Map(), reported: new Map() };
 
-  constructor(linked: LinkedSession, options: RoomOptions, poll: ProgressPoll) {
-    this.#poll = poll;
+  constructor(linked: LinkedSession, room: Room) {
+    const { options } = room;
+    this.#room = room;
     this.#session = linked.session;
-    this.#records = new LocalJobs(options.jobsFolder);
     this.#watch = new RoomWatch(linked.session, linked.backend, {
       ...options,
       hear: (event) => this.#onEvent(event),
@@ -211,11 +209,11 @@ class TopRoom {
     const runs = this.#watch.list({}).workers.flatMap((worker) =>
       jobsOf(worker).map(({ job_id }) => ({ runId: job_id, worker: worker.peer_id }))
     );
-    const summaries = await this.#poll.read(runs);
+    const summaries = await this.#room.runProgress(runs);
     const progress = new Map<JobId, TopProgress>();
     const reported = new Map<JobId, TopProgress>();
     for (const { runId } of runs) {
-      const record = await this.#records.run(runId);
+      const record = await this.#room.local.run(runId);
       const summary = summaries.get(runId);
       if (record !== undefined) {
         const { run_name: runName, heard: { epochs, last_loss: lastLoss } } = record;
@@ -234,7 +232,7 @@ class TopRoom {
   }
 
   async #ownName(runId: JobId): Promise<string | undefined> {
-    const video = await this.#records.video(runId);
-    return video === undefined ? await this.#records.runName(runId) : videoTitle(video);
+    const video = await this.#room.local.video(runId);
+    return video === undefined ? await this.#room.local.runName(runId) : videoTitle(video);
   }
 }

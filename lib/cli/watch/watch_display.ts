@@ -47,7 +47,7 @@ export interface WatchUpdateJson extends WatchFacts {
 /** Returns a worker's display name. */
 type NameOf = (peerId: PeerId) => string;
 
-/** Returns a line such as `12:03:04 gpu-a available → busy (job-… from ann@laptop)`. */
+/** Returns a line such as `12:03:04 gpu-a available → busy (job-… from ann)`. */
 export function watchUpdateLine(
   update: WatchUpdate,
   { wallMs, stale, staleMs }: WatchUpdateTime,

@@ -2,7 +2,7 @@
 
 import { isIPv6 } from "node:net";
 import { hostname } from "node:os";
-import { jobsFolderIn } from "../../client/jobs_folder.ts";
+import { jobsFolderIn } from "../../settings/setting.ts";
 import { Room } from "../../api/room.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { lanAddresses } from "../../net/room/lan_address.ts";

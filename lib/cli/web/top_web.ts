@@ -7,7 +7,7 @@ import { JobRoutes, type RouteOptions } from "../../web/job_routes.ts";
 import { loadPageFiles } from "../../web/page_files.ts";
 import { PageServer } from "../../web/page_server.ts";
 import { RoomFeed } from "../../web/room_feed.ts";
-import { planContext } from "../job/job_planning.ts";
+import { planSettings } from "../job/job_planning.ts";
 import { type JobSessionFlags, withRoom } from "../job/job_session.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
@@ -33,7 +33,7 @@ export interface DashboardJson {
  * @throws {Failure} If the server is unreachable at startup, or denies access.
  */
 export async function serveTop(flags: TopWebFlags, io: Io): Promise<number> {
-  const settings = flags.readOnly ? undefined : await planContext({ ...flags, dryRun: false }, io);
+  const settings = flags.readOnly ? undefined : await planSettings(flags, io);
   return await withRoom({ ...flags, keepsRights: true }, io, async (room) => {
     await using server = new PageServer(await loadPageFiles(), flags.port ?? 0);
     if (flags.json) io.out(jsonText({ event: "ready", url: server.url } satisfies DashboardJson));

@@ -25,7 +25,7 @@ import { batchRole, localJobOf } from "../tasks/study_videos.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
 import { partialPredictionsIn, StoppedVideo } from "../view/partial_results.ts";
-import { readFindings } from "../view/prediction_accuracy.ts";
+import { readFindings } from "../../results/prediction_accuracy.ts";
 import type { SubmittedTask } from "../../results/submission_record.ts";
 import { exportsAmong, makersOf, readPlacedVideos } from "./batch_quality.ts";
 import { reportBatch } from "./batch_report.ts";

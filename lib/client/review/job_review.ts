@@ -25,7 +25,7 @@ import {
   unavailableVideoWarnings,
   unpredictedWarnings,
 } from "./review_output.ts";
-import { reviewSize } from "./review_size.ts";
+import { reviewSize } from "./core/review_size.ts";
 import { reviewableFrames, type ReviewedFile } from "./reviewable_frames.ts";
 
 /** Candidates of all files together. Higher: more memory. Lower: less variety in a large batch. */

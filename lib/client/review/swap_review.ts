@@ -27,7 +27,7 @@ import {
   unavailableVideoWarnings,
   unpredictedWarnings,
 } from "./review_output.ts";
-import { reviewSize } from "./review_size.ts";
+import { reviewSize } from "./core/review_size.ts";
 import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
 
 /** A new copy, and the first file of each of its videos. */

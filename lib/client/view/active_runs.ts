@@ -1,6 +1,6 @@
 /** Lists the runs that the room state shows to every member: those on a worker, and those in the queue. */
 
-import { queueStatusOf } from "../../remote/run/queue_status.ts";
+import { type QueueStatus, queueStatusOf } from "../../remote/run/queue_status.ts";
 import { givenName } from "../../protocol/job/shared_name.ts";
 import type { ProgressSummary } from "../../protocol/link/progress_message.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
@@ -14,9 +14,8 @@ import { type JobView, ownership, type TaskView } from "./task_view.ts";
 
 /** Returns the runs that hold a slot, then the queue in its order. */
 export function activeRuns(list: WorkerList, self: JobParty): TaskView[] {
-  const { workers, waiting = [] } = list;
   const unnamed = { runName: undefined, epochs: undefined };
-  const held = workers.filter(({ alive }) => alive).flatMap((view) =>
+  const held = list.workers.filter(({ alive }) => alive).flatMap((view) =>
     jobsOf(view).map((job): TaskView => ({
       jobId: job.job_id,
       ...job.isStarted ? { state: "running" } : { state: "queued", detail: "reserved" },
@@ -28,20 +27,37 @@ export function activeRuns(list: WorkerList, self: JobParty): TaskView[] {
       queueStatus: undefined,
     }))
   );
-  const present = waiting.filter(({ is_present }) => is_present);
-  const queued = waiting.filter(({ job_id }) => held.every(({ jobId }) => jobId !== job_id))
-    .map((request): TaskView => ({
-      jobId: request.job_id,
+  const queued = queuedRequests(list)
+    .filter(({ jobId }) => held.every((run) => run.jobId !== jobId))
+    .map(({ party, ...request }): TaskView => ({
+      ...request,
       state: "queued",
-      detail: request.is_present ? undefined : "away",
       worker: undefined,
-      position: request.is_present ? present.indexOf(request) + 1 : undefined,
-      ...ownership(ownerOf(request), self),
+      ...ownership(party, self),
       ...unnamed,
-      startedAtMs: request.queued_at_ms,
-      queueStatus: queueStatusOf(list, request.job_id, request.needs),
     }));
   return [...held, ...queued];
+}
+
+/** An entry of the room's queue. */
+interface QueuedRequest extends Pick<TaskView, "jobId" | "detail" | "position"> {
+  readonly party: JobParty;
+  readonly startedAtMs: number;
+  readonly queueStatus: QueueStatus;
+}
+
+/** Returns the queue in its order. */
+export function queuedRequests(list: WorkerList): QueuedRequest[] {
+  const { waiting = [] } = list;
+  const present = waiting.filter(({ is_present }) => is_present);
+  return waiting.map((request) => ({
+    jobId: request.job_id,
+    detail: request.is_present ? undefined : "away",
+    position: request.is_present ? present.indexOf(request) + 1 : undefined,
+    party: ownerOf(request),
+    startedAtMs: request.queued_at_ms,
+    queueStatus: queueStatusOf(list, request.job_id, request.needs),
+  }));
 }
 
 /** Returns the jobs with the current progress of their tasks, and the given names of other people's. */

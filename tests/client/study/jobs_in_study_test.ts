@@ -4,7 +4,7 @@ import { deepEqual } from "node:assert/strict";
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId } from "../../../lib/base/id.ts";
-import { LocalJobs } from "../../../lib/client/local_jobs.ts";
+import { LocalJobs } from "../../../lib/api/local_jobs.ts";
 import { newJobId } from "../../../lib/os/random_ids.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { ROOM } from "../../signaling/rooms/rooms_world.ts";
@@ -51,7 +51,7 @@ Deno.test("the last job is that of the study in which a command runs", () =>
     }
     const last = async (name: string, kind: "prediction" | "any", home = "home") => {
       mkdirSync(at(name), { recursive: true });
-      return await new LocalJobs(join(folder, home)).lastJob(at(name), kind, () => {});
+      return await new LocalJobs(join(folder, home), () => {}).lastJob(at(name), kind);
     };
     const flies = await track("flies");
     const training = submit("train", "flies/labels.slp", "models/flies");

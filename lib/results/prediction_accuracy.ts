@@ -2,22 +2,22 @@
 
 import { join } from "node:path";
 import { z } from "zod";
-import { count } from "../../text/amount.ts";
-import { recordedRequest, type SeenFrames } from "../../results/provenance.ts";
-import { TextFileError } from "../../os/disk/text_file.ts";
-import { decodeJson } from "../../protocol/decoding/decode.ts";
-import { cleanText } from "../../text/terminal_text.ts";
-import type { PredictionAccuracy } from "../../sleap/labels/core/metrics_row.ts";
+import { count } from "../text/amount.ts";
+import { recordedRequest, type SeenFrames } from "./provenance.ts";
+import { TextFileError } from "../os/disk/text_file.ts";
+import { decodeJson } from "../protocol/decoding/decode.ts";
+import { cleanText } from "../text/terminal_text.ts";
+import type { PredictionAccuracy } from "../sleap/labels/core/metrics_row.ts";
 import {
   animalCountsSchema,
   animalFigures,
   figuresOf,
   metricsSchema,
-} from "../../sleap/labels/core/saved_metrics.ts";
-import { METRICS_TEXT } from "../../sleap/labels/model_metrics.ts";
-import { readResultText, type ResultFiles } from "../../sleap/labels/result_text.ts";
-import { readWarnings } from "../../sleap/labels/result_warnings.ts";
-import { isAccuracyFile } from "../../sleap/runner/result_files.ts";
+} from "../sleap/labels/core/saved_metrics.ts";
+import { METRICS_TEXT } from "../sleap/labels/model_metrics.ts";
+import { readResultText, type ResultFiles } from "../sleap/labels/result_text.ts";
+import { readWarnings } from "../sleap/labels/result_warnings.ts";
+import { isAccuracyFile } from "../sleap/runner/result_files.ts";
 
 const recordSchema = z.union([
   z.object({ unmeasured: z.string().max(1_000) }),

@@ -1,6 +1,6 @@
 /** The number of frames in a review. */
 
-import { UsageError } from "../../base/usage_error.ts";
+import { UsageError } from "../../../base/usage_error.ts";
 
 /** The default is about an hour of correcting. A higher maximum makes choosing them slow. */
 export const REVIEW_FRAMES = { usual: 50, max: 1_000 } as const;

@@ -1,6 +1,8 @@
-/** Reads this computer's job records, for commands that have no room or have not joined it. */
+/** Implements the operations on this computer's jobs, models and studies, which need no room. */
 
 import type { JobId } from "../base/id.ts";
+import type { ExportContext, ExportReport } from "../client/tables/export_contract.ts";
+import type { writeDefaultConfigs } from "../planning/config_export.ts";
 import type { RecordedStatus } from "../protocol/job/saved_progress.ts";
 import type { SavedResults } from "../results/result_folder.ts";
 import { pathKind } from "../os/folder_content.ts";
@@ -8,35 +10,80 @@ import { kindTraits } from "../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
-import { recordedStatus } from "./local/core/local_state.ts";
-import type { SavedRun } from "./local/local_tasks.ts";
-import { LocalStore } from "./local/local_store.ts";
-import { savedFlags, type TaskFlags } from "./local/saved_flags.ts";
-import type { LocalModels } from "./models/local_models.ts";
-import type { Review, ReviewOptions } from "./review/review_types.ts";
-import type { StudyOfFolder } from "./study/jobs_in_study.ts";
-import type { ResultState } from "./study/single_result.ts";
-import { isWorkPlace } from "./study/core/file_names.ts";
-import type { TableOrigin } from "./tables/table_origin.ts";
-import { findJob, localJobs, matchJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
-import type { JobView } from "./view/task_view.ts";
+import { recordedStatus } from "../client/local/core/local_state.ts";
+import type { SavedRun } from "../client/local/local_tasks.ts";
+import { LocalStore } from "../client/local/local_store.ts";
+import { savedFlags, type TaskFlags } from "../client/local/saved_flags.ts";
+import type { LocalModels } from "../client/models/local_models.ts";
+import type { Review, ReviewOptions } from "../client/review/review_types.ts";
+import type { StudyOfFolder } from "../client/study/jobs_in_study.ts";
+import type { ResultState } from "../client/study/single_result.ts";
+import { isWorkPlace } from "../client/study/core/file_names.ts";
+import type { TableOrigin } from "../client/tables/table_origin.ts";
+import {
+  findJob,
+  localJobs,
+  matchJobs,
+  type NamedJob,
+  namedJob,
+} from "../client/tasks/job_lookup.ts";
+import type { JobView } from "../client/view/task_view.ts";
+import type { ExportOptions, PublicModel, StudyExport } from "./contract.ts";
 
 export class LocalJobs {
+  readonly #folder: string;
+  readonly #warn: (note: string) => void;
   readonly #store: LocalStore;
+  #models: LocalModels | undefined;
 
-  constructor(folder: string) {
-    this.#store = new LocalStore(folder);
+  /**
+   * @param warn Receives the reason for each record that cannot be read.
+   * @param store The records in `folder`, if a room has opened them already.
+   */
+  constructor(folder: string, warn: (note: string) => void, store = new LocalStore(folder)) {
+    this.#folder = folder;
+    this.#warn = warn;
+    this.#store = store;
   }
 
   /** Returns the jobs that were submitted or followed here, newest first. */
-  list(onUnreadable: (reason: string) => void): Promise<NamedJob[]> {
-    return localJobs(this.#store, onUnreadable);
+  list(): Promise<NamedJob[]> {
+    return localJobs(this.#store, this.#warn);
   }
 
   /** Returns the models that were downloaded here, or lie in a project. */
-  async models(onUnreadable: (reason: string) => void): Promise<LocalModels> {
-    const { LocalModels } = await import("./models/local_models.ts");
-    return new LocalModels(this.#store, onUnreadable);
+  async models(): Promise<LocalModels> {
+    const { LocalModels } = await import("../client/models/local_models.ts");
+    return this.#models ??= new LocalModels(this.#store, this.#warn);
+  }
+
+  /** Returns the models of the project around a folder, or else of all projects. */
+  async modelRows(project: string | undefined): Promise<PublicModel[]> {
+    const { localRow } = await import("./model_rows.ts");
+    const local = await this.models();
+    return (await local.list(project && await local.projectOf(project))).map(localRow);
+  }
+
+  /** Saves the default configurations for a set of labels in `folder`, and returns their paths. */
+  async writeConfig(...args: Parameters<typeof writeDefaultConfigs>): Promise<string[]> {
+    return await (await import("../planning/config_export.ts")).writeDefaultConfigs(...args);
+  }
+
+  /**
+   * Gives each recording of a study one current table.
+   *
+   * @param explain Shows the outcome, and returns whether that included its problems.
+   * @throws {UsageError | Failure} If a recording has no current table.
+   */
+  async export(
+    options: ExportOptions,
+    context: Omit<ExportContext, "jobsFolder" | "store">,
+    explain?: (report: ExportReport) => boolean,
+  ): Promise<StudyExport> {
+    const { exportStudy, requireTables } = await import("../client/tables/study_export.ts");
+    const records = { jobsFolder: this.#folder, store: this.#store };
+    const report = await exportStudy(options, { ...context, ...records });
+    return requireTables(report, explain?.(report));
   }
 
   /** Returns the description of the job that a run or task belongs to, if it was submitted here. */
@@ -46,7 +93,7 @@ export class LocalJobs {
 
   /** Returns the state of the predictions among downloaded results. */
   async resultState(results: ResultFiles): Promise<ResultState> {
-    const { resultState } = await import("./study/single_result.ts");
+    const { resultState } = await import("../client/study/single_result.ts");
     return await resultState(results, this.#store.predictions);
   }
 
@@ -57,14 +104,14 @@ export class LocalJobs {
   }
 
   /** Returns whether `text` names a folder, and no job of this computer. */
-  async meansFolder(text: string, onUnreadable: (reason: string) => void): Promise<boolean> {
+  async meansFolder(text: string): Promise<boolean> {
     return await pathKind(text) === "folder" &&
-      matchJobs(text, await this.list(onUnreadable)).length === 0;
+      matchJobs(text, await this.list()).length === 0;
   }
 
   /** @throws {UsageError} If the folder has no results to review. */
   async reviewFolder(folder: string, options: ReviewOptions): Promise<Review> {
-    const { reviewFolder } = await import("./review/reviews.ts");
+    const { reviewFolder } = await import("../client/review/reviews.ts");
     return await reviewFolder(folder, options, this.#store);
   }
 
@@ -97,10 +144,8 @@ export class LocalJobs {
   }
 
   /** Returns the runs that were followed here, newest first. */
-  runs(
-    onUnreadable: (reason: string) => void,
-  ): readonly (SavedRun & { readonly standing: RecordedStatus })[] {
-    const followed = this.#store.tasks.followed(onUnreadable, () => true);
+  runs(): readonly (SavedRun & { readonly standing: RecordedStatus })[] {
+    const followed = this.#store.tasks.followed(this.#warn, () => true);
     return followed.map((local) => ({ ...local.run, standing: recordedStatus(local) }));
   }
 
@@ -114,13 +159,12 @@ export class LocalJobs {
    */
   find(
     text: string | undefined,
-    onUnreadable: (reason: string) => void,
     roomJobs: () => Promise<readonly JobView[] | undefined>,
   ): Promise<JobId> {
     return findJob(
       text,
       async () => {
-        const jobs = await this.list(onUnreadable);
+        const jobs = await this.list();
         if (text !== undefined) return jobs;
         const summaries = await this.#store.summaries(() => {});
         return jobs.filter(({ jobId }) =>
@@ -139,11 +183,10 @@ export class LocalJobs {
   async lastJob(
     folder: string,
     kind: "prediction" | "any",
-    onUnreadable: (reason: string) => void,
   ): Promise<Partial<StudyOfFolder>> {
-    const { lastJobOfStudy } = await import("./study/jobs_in_study.ts");
+    const { lastJobOfStudy } = await import("../client/study/jobs_in_study.ts");
     const summaries = await this.#store.summaries(() => {});
-    const jobs = (await this.list(onUnreadable)).map(({ jobId }) => jobId).filter((id) => {
+    const jobs = (await this.list()).map(({ jobId }) => jobId).filter((id) => {
       // A job that was only followed here may be of any kind.
       const { folders = [], singleFolder } = summaries.get(parentJobId(id)) ?? {};
       const isWanted = kind === "any" || singleFolder !== null || folders.length > 0;
@@ -154,7 +197,7 @@ export class LocalJobs {
 
   /** @throws {UsageError} If the file is not a current table of a study. */
   async tableOrigin(table: string): Promise<TableOrigin> {
-    const { tableOrigin } = await import("./tables/table_origin.ts");
+    const { tableOrigin } = await import("../client/tables/table_origin.ts");
     return await tableOrigin(table, this.#store.predictions);
   }
 

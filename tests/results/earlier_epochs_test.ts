@@ -4,7 +4,7 @@ import { deepEqual, fail, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { fingerprintFile } from "../../lib/sleap/labels/fingerprint.ts";
 import { readTrainingIn } from "../../lib/sleap/labels/result_contents.ts";
-import { earlierEpochs } from "../../lib/web/earlier_epochs.ts";
+import { earlierEpochs } from "../../lib/results/earlier_epochs.ts";
 import { withFolder } from "../support/condition.ts";
 
 /** Writes a model with these epochs, counted from 1, and returns its checkpoint. */

@@ -2,15 +2,15 @@
 
 import { deepEqual, match, ok } from "node:assert/strict";
 import { join } from "node:path";
-import { accuracyLines } from "../../../lib/cli/view/metrics_text.ts";
-import { readFindings } from "../../../lib/client/view/prediction_accuracy.ts";
+import { accuracyLines } from "../../lib/cli/view/metrics_text.ts";
+import { readFindings } from "../../lib/results/prediction_accuracy.ts";
 import {
   foundWarnings,
   joinCounts,
   sharedWarnings,
-} from "../../../lib/sleap/labels/prediction_summary.ts";
-import { ACCURACY_NAME } from "../../../lib/sleap/runner/result_files.ts";
-import { withFolder } from "../../support/condition.ts";
+} from "../../lib/sleap/labels/prediction_summary.ts";
+import { ACCURACY_NAME } from "../../lib/sleap/runner/result_files.ts";
+import { withFolder } from "../support/condition.ts";
 
 const PARTS = { visibility_metrics: { precision: 1, recall: 0.8 } };
 const PARTS_LINE = "Body parts found: precision 1.000, recall 0.800";

@@ -2,7 +2,7 @@
 
 import { dirname, resolve } from "node:path";
 import { infoIfPresent } from "../os/folder_content.ts";
-import { readModelProvenance } from "../results/provenance.ts";
+import { readModelProvenance } from "./provenance.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";
 import { fingerprintFile } from "../sleap/labels/fingerprint.ts";
 import { readTrainingIn, type TrainingRecord } from "../sleap/labels/result_contents.ts";
