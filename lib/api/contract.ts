@@ -464,27 +464,16 @@ export interface JobStatus {
 }
 
 /** One task of a job at one moment. */
-export interface TaskStatus {
+export interface TaskStatus
+  extends Pick<JobStatus, "worker" | "position" | "failure" | "progress" | "isPartial" | "flags"> {
   /** The task's ID, which is accepted wherever a job's is. */
   readonly id: string;
   /** Its input, or the name of its model or part. */
   readonly name: string | undefined;
   /** Its state. */
   readonly state: PublicJobState;
-  /** The worker that runs it or ran it. */
-  readonly worker: string | undefined;
-  /** Its place in the queue, counted from 1. */
-  readonly position: number | undefined;
-  /** Why it has failed. */
-  readonly failure: string | undefined;
   /** The IDs of the unfinished tasks whose results it needs. */
   readonly waitsFor: readonly string[];
-  /** How far it is, while it runs and its worker answers. */
-  readonly progress?: PublicProgress;
-  /** Set if it is a prediction that was stopped early. */
-  readonly isPartial?: true;
-  /** The quality flags of its predictions, most serious first. Absent if they are not known. */
-  readonly flags?: readonly QualityFlagKind[];
 }
 
 /** How far the current phase of a job is. Later releases may add phases and units. */

@@ -1,6 +1,7 @@
 /** Implements all operations on a job or task, for programs and for every front end. */
 
 import { join } from "node:path";
+import { UsageError } from "../base/usage_error.ts";
 import type { UsualNames } from "../client/local/usual_names.ts";
 import { withPolledProgress } from "../client/view/active_runs.ts";
 import { Failure, stillQueued } from "../base/failure.ts";
@@ -10,6 +11,7 @@ import { requireExports } from "../client/view/export_failure.ts";
 import { partialPredictionsIn, StoppedVideo } from "../client/view/partial_results.ts";
 import { summarizeJob } from "../keeper/core/job_summary.ts";
 import { isFinished } from "../keeper/core/task_record.ts";
+import { requireNewFolder } from "../os/folder_occupant.ts";
 import { type EndRequest, jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type TaskState } from "../protocol/job/task.ts";
 import { type JobDescription, parseJobOptions } from "../planning/job_description.ts";
@@ -313,10 +315,33 @@ export class Job implements PublicJob {
   }
 
   /**
-   * Returns the job's own results folder, which must be free. Returns `undefined` if its results share
-   * a folder, or an interrupted download may have moved them there.
+   * Checks that the job's results folder is free, after a warning about any stale exports. A refusal
+   * is recorded for the list of jobs.
+   *
+   * @throws {UsageError} If the folder is not empty, even if the room is also unreachable.
+   * @throws {Failure} If the room is unreachable.
    */
-  async ownFolder(output: string | undefined): Promise<string | undefined> {
+  async requireFreeFolder(output: string | undefined, warn: (note: string) => void): Promise<void> {
+    const { store, options: { log } } = this.#room;
+    const edited = await store.tasks.editedResults(this.id);
+    for (const note of edited ? (await resultState(edited, store.predictions)).warnings : []) {
+      warn(note);
+    }
+    try {
+      await this.keep();
+    } finally {
+      const folder = await this.#ownFolder(output);
+      if (folder !== undefined) {
+        await requireNewFolder(folder).catch((error: unknown) => {
+          if (error instanceof UsageError) noteRefusal(store.records, this.id, error.message, log);
+          throw error;
+        });
+      }
+    }
+  }
+
+  /** Returns `undefined` if the results share a folder, or an interrupted download may have moved them there. */
+  async #ownFolder(output: string | undefined): Promise<string | undefined> {
     const target = await this.#room.store.target(this.id, output);
     const keeper = this.#room.isOpen ? (await this.#room.open()).keeper : undefined;
     const { download } = await this.#room.store.tasks.read(this.id, { place: target, keeper });
@@ -325,11 +350,6 @@ export class Job implements PublicJob {
       taskIds(keeper?.tasksOf(this.id) ?? []);
     const isOwn = target.layout === undefined && ids.every((id) => id === this.id);
     return isOwn ? target.outputFolder : undefined;
-  }
-
-  /** Records why the results cannot be saved, for the list of jobs. */
-  recordRefusal(reason: string): void {
-    noteRefusal(this.#room.store.records, this.id, reason, this.#room.options.log);
   }
 
   /**

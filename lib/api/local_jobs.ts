@@ -97,12 +97,6 @@ export class LocalJobs {
     return await resultState(results, this.#store.predictions);
   }
 
-  /** Names the missing and stale exports in the last download of a single prediction. */
-  async exportWarnings(id: JobId): Promise<readonly string[]> {
-    const results = await this.#store.tasks.editedResults(id);
-    return results === undefined ? [] : (await this.resultState(results)).warnings;
-  }
-
   /** Returns whether `text` names a folder, and no job of this computer. */
   async meansFolder(text: string): Promise<boolean> {
     return await pathKind(text) === "folder" &&

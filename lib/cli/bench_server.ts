@@ -70,21 +70,17 @@ export const benchServerCommand = defineCommand({
           "If it is your server, add --yes-i-own-this-server.",
       );
     }
-    const { log, stop } = await openLog(flags, io, "warning");
+    using log = await openLog(flags, io, "warning");
     const { rooms, workers, seconds, churnPercent } = flags;
     io.err(`${rooms} rooms of ${workers} workers at ${server}, ${seconds} s`);
     const onMemory = (afterSeconds: number, memoryMb: number) =>
       io.err(`After ${afterSeconds} s, the server uses ${Math.round(memoryMb)} MB of memory`);
-    try {
-      const signal = io.interruption();
-      const { numbers, memory } = await runLoad({ ...flags, server, onMemory, signal, log });
-      const report = { rooms, workers, seconds, churn_percent: churnPercent, ...numbers };
-      if (json) io.out(JSON.stringify({ ...report, memory }));
-      else for (const line of reportLines(report, memory)) io.out(line);
-      return EXIT.ok;
-    } finally {
-      stop();
-    }
+    const signal = io.interruption();
+    const { numbers, memory } = await runLoad({ ...flags, server, onMemory, signal, log });
+    const report = { rooms, workers, seconds, churn_percent: churnPercent, ...numbers };
+    if (json) io.out(JSON.stringify({ ...report, memory }));
+    else for (const line of reportLines(report, memory)) io.out(line);
+    return EXIT.ok;
   },
 });
 

@@ -11,9 +11,8 @@ import { readProcFile } from "../os/platform/proc_file.ts";
 import { cleanText, jsonText, paint, wrapText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { withJobs } from "./job/job_setup.ts";
-import { logOptions } from "./option/log_option.ts";
+import { clientOptions } from "./option/client_option.ts";
 import { nameValue } from "./option/name_value.ts";
-import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT, exitCodeOf, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
@@ -32,8 +31,7 @@ const parser = merge(
     rtc: rtcOption,
     json: toggle("--json", message`Print one JSON object per check`),
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const doctorCommand = defineCommand({

@@ -8,12 +8,10 @@ import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { EXPORT_FORMATS, exportChoices } from "../sleap/runner/prediction_export.ts";
 import { defineCommand } from "./command/command.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
-import { jsonOption, toggle } from "./terminal/toggle.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const FORMAT_CHOICES = exportChoices().replace(/^./, (first) => first.toUpperCase());
 
@@ -40,11 +38,9 @@ const parser = merge(
       description:
         message`Leave out a recording, file or folder that stops the export; may be repeated`,
     })),
-    rtc: rtcOption,
-    json: jsonOption,
+    ...reportOptions,
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const exportStudyCommand = defineCommand({

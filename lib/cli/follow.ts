@@ -17,10 +17,8 @@ import {
   resolveJobId,
 } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
-import { printJobEnd, requireFreeResultsFolder, showJob } from "./job/shown_job.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
+import { printJobEnd, showJob } from "./job/shown_job.ts";
+import { clientOptions, eventOptions } from "./option/client_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { toggle } from "./terminal/toggle.ts";
 import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
@@ -31,12 +29,10 @@ const parser = merge(
     output: outputOption,
     fromStart: toggle("--from-start", message`Replay all output (default: only new output)`),
     reattach: reattachOption,
-    rtc: rtcOption,
-    json: toggle("--json", message`Print one JSON object per line`),
+    ...eventOptions,
   }),
   unattendedOptions,
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const followCommand = defineCommand({
@@ -58,7 +54,7 @@ export const followCommand = defineCommand({
       const job = room.jobWithId(jobId);
       const downloaded = isFromStart ? undefined : await job.downloaded(output, true);
       if (downloaded !== undefined) return await printJobEnd(jobId, downloaded, flags, io);
-      await requireFreeResultsFolder(job, output, io);
+      await job.requireFreeFolder(output, io.err);
       if (detacher !== undefined) {
         const follow = { output: output && resolve(output), from_start: isFromStart };
         return await detachJob(job, { room, detacher, follow }, flags, io);

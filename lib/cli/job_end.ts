@@ -20,18 +20,14 @@ import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand, printFailure } from "./command/command.ts";
 import { withRoomFlags } from "./command/room_hint.ts";
 import { jobArgument, resolveJobId, resolveJobIds } from "./job/job_option.ts";
-import { type JobSessionFlags, withRoom } from "./job/job_session.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
+import { withRoom } from "./job/job_session.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
+import type { LinkFlags } from "./setup/link_setting.ts";
 import { EXIT, type ExitName, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
-import { jsonOption } from "./terminal/toggle.ts";
 import { missingJson } from "./view/job_report.ts";
 
-type EndFlags = JobSessionFlags & { readonly json: boolean; readonly model?: string | undefined };
-
-const endOptions = { rtc: rtcOption, json: jsonOption };
+type EndFlags = LinkFlags & { readonly json: boolean; readonly model?: string | undefined };
 
 const modelOption = optional(option("--model", string({ metavar: "NAME" }), {
   description:
@@ -56,9 +52,8 @@ export const cancelCommand = defineCommand({
   ],
   exits: EXITS,
   parser: merge(
-    object("Job", { jobs: multiple(jobArgument, { min: 1 }), ...endOptions }),
-    roomOptions,
-    logOptions,
+    object("Job", { jobs: multiple(jobArgument, { min: 1 }), ...reportOptions }),
+    clientOptions,
   ),
   async run(flags, io) {
     const ids = await resolveJobIds(flags, io);
@@ -89,9 +84,8 @@ export const stopCommand = defineCommand({
   ],
   exits: EXITS,
   parser: merge(
-    object("Job", { job: jobArgument, ...endOptions, model: modelOption }),
-    roomOptions,
-    logOptions,
+    object("Job", { job: jobArgument, ...reportOptions, model: modelOption }),
+    clientOptions,
   ),
   async run(flags, io) {
     const id = await resolveJobId(flags, io);

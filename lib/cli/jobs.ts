@@ -13,14 +13,12 @@ import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 import { durationValue } from "./option/duration_value.ts";
-import { logOptions } from "./option/log_option.ts";
 import { nameValue } from "./option/name_value.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
-import { jsonOption, toggle } from "./terminal/toggle.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { jobJson, jobLines } from "./view/job_table.ts";
 import { openAndRecent, RECENT_JOBS_MAX } from "./view/recent_jobs.ts";
 import { watchJobs } from "./watch/jobs_watch.ts";
@@ -33,8 +31,7 @@ const parser = merge(
       description: message`List the tasks of this job`,
     })),
     watch: toggle("--watch", message`Keep the list up to date until Ctrl-C`),
-    rtc: rtcOption,
-    json: jsonOption,
+    ...reportOptions,
   }),
   object("Filters", {
     mine: toggle("--mine", message`Only your jobs, from any of your computers`),
@@ -56,8 +53,7 @@ const parser = merge(
         message`Show at most this many jobs (default: all, but on a terminal the open and recent ones)`,
     })),
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const jobsCommand = defineCommand({

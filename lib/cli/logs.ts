@@ -10,11 +10,8 @@ import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { lastJobArgument, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
+import { clientOptions, eventOptions } from "./option/client_option.ts";
 import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
-import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(
   object("Job", {
@@ -23,11 +20,9 @@ const parser = merge(
       flag("-f", "--follow", { description: message`Print new lines until the job has finished` }),
       false,
     ),
-    rtc: rtcOption,
-    json: toggle("--json", message`Print one JSON object per line`),
+    ...eventOptions,
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const logsCommand = defineCommand({

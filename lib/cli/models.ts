@@ -19,13 +19,11 @@ import { defineCommand } from "./command/command.ts";
 import { localJobsOf } from "./job/job_option.ts";
 import { planSettings } from "./job/job_planning.ts";
 import { withRoom } from "./job/job_session.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
-import { jsonOption, toggle } from "./terminal/toggle.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { modelJson, modelTableLines } from "./view/model_table.ts";
 
 const parser = merge(
@@ -52,11 +50,9 @@ const parser = merge(
       }),
     ),
     local: toggle("--local", message`List only the project's models, without asking the room`),
-    rtc: rtcOption,
-    json: jsonOption,
+    ...reportOptions,
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 type Flags = InferValue<typeof parser>;

@@ -11,8 +11,7 @@ import { jobArgument, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
 import { submissionOptions } from "./job/job_submission.ts";
 import { sendJob } from "./job_dispatch.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
+import { clientOptions } from "./option/client_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { toggle } from "./terminal/toggle.ts";
 import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
@@ -40,8 +39,7 @@ const parser = merge(
     json,
   }),
   unattendedOptions,
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const rerunCommand = defineCommand({

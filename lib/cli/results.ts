@@ -6,26 +6,22 @@ import { optional } from "@optique/core/modifiers";
 import { argument } from "@optique/core/primitives";
 import { inForeground } from "../downloader/launch.ts";
 import { count } from "../text/amount.ts";
-import type { FinishedRun } from "../remote/run/following.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
-import { cleanText, jsonText } from "../text/terminal_text.ts";
-import { foundJson, foundText, type PredictionCount } from "../sleap/labels/prediction_summary.ts";
-import { qualityJson } from "../sleap/quality/quality_table.ts";
+import { cleanText } from "../text/terminal_text.ts";
+import { foundText, type PredictionCount } from "../sleap/labels/prediction_summary.ts";
 import { listedFiles } from "../sleap/runner/result_files.ts";
 import { defineCommand } from "./command/command.ts";
 import { outputOption, resolveStudyJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
 import { fetchAndOpen } from "./job/opened_results.ts";
 import type { ResultsReport } from "./job/result_summary.ts";
-import { printJobEnd, requireFreeResultsFolder, showJob } from "./job/shown_job.ts";
-import { logOptions } from "./option/log_option.ts";
+import { printJobEnd, showJob } from "./job/shown_job.ts";
+import { clientOptions, eventOptions } from "./option/client_option.ts";
 import { nameValue } from "./option/name_value.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { toggle } from "./terminal/toggle.ts";
-import { type Measured, missingJson } from "./view/job_report.ts";
+import { doneJson } from "./view/job_report.ts";
 
 const parser = merge(
   object("Job", {
@@ -35,11 +31,9 @@ const parser = merge(
     })),
     output: outputOption,
     open: toggle("--open", message`Open the predictions in SLEAP`),
-    rtc: rtcOption,
-    json: toggle("--json", message`Print one JSON object per line`),
+    ...eventOptions,
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const resultsCommand = defineCommand({
@@ -64,7 +58,7 @@ export const resultsCommand = defineCommand({
       if (downloaded !== undefined) {
         return await printJobEnd(jobId, downloaded, { ...flags, report }, io);
       }
-      await requireFreeResultsFolder(job, output, io);
+      await job.requireFreeFolder(output, io.err);
       return await showJob(job, { output, isFetchOnly: true, report }, flags, io);
     });
   },
@@ -72,30 +66,15 @@ export const resultsCommand = defineCommand({
 
 /** Describes results that were downloaded, now or earlier, and their folder. */
 export function fetchedReport(
-  { jobId, worker, folder, files, metrics, accuracy, missing, warnings, quality }:
-    & Pick<FinishedRun, "jobId" | "worker" | "folder" | "files">
-    & Measured,
+  result: Parameters<typeof doneJson>[0],
   isJson: boolean,
   { found, isHomeAlready = false }: {
     readonly found: PredictionCount | undefined;
     readonly isHomeAlready?: boolean;
   },
 ): string {
-  if (isJson) {
-    const job = {
-      id: jobId,
-      worker,
-      folder,
-      ...found && foundJson(found),
-      metrics,
-      accuracy,
-      warnings,
-      quality: quality?.map(qualityJson),
-      files: listedFiles(files),
-      ...missingJson(missing),
-    };
-    return jsonText({ event: "done", ok: true, job });
-  }
+  if (isJson) return doneJson(result, found);
+  const { jobId, worker, folder, files } = result;
   const what = `${count(listedFiles(files).length, "file")} of ${jobId}`;
   const animals = found === undefined ? "" : `, ${foundText(found)}`;
   return `${isHomeAlready ? "Already downloaded" : "Downloaded"} ${what} from ${

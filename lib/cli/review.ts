@@ -18,12 +18,10 @@ import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { localJobsOf, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
-import { logOptions } from "./option/log_option.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 import { nameValue } from "./option/name_value.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
-import { jsonOption, toggle } from "./terminal/toggle.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 /** Maximum number of videos that the summary lists. */
 const NAMED_MAX = 5;
@@ -47,11 +45,9 @@ const parser = merge(
       }),
       REVIEW_FRAMES.usual,
     ),
-    rtc: rtcOption,
-    json: jsonOption,
+    ...reportOptions,
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const reviewCommand = defineCommand({

@@ -9,14 +9,11 @@ import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { dropPermissions } from "../os/permissions.ts";
 import { defineCommand } from "./command/command.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import type { RoomActionFlags } from "./room/action_flags.ts";
 import { leave, list, remove, restore, use } from "./room/saved_room_actions.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
-import { jsonOption } from "./terminal/toggle.ts";
 
 /** Maximum number of names in one command: enough for a full room. */
 const NAMES_MAX = 64;
@@ -55,11 +52,9 @@ const parser = merge(
       }),
       false,
     ),
-    rtc: rtcOption,
-    json: jsonOption,
+    ...reportOptions,
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const roomCommand = defineCommand({

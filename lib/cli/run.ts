@@ -9,8 +9,7 @@ import { path } from "@optique/run/valueparser";
 import { defineCommand } from "./command/command.ts";
 import { describedJob, submissionOptions } from "./job/job_submission.ts";
 import { sendJob } from "./job_dispatch.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
+import { clientOptions } from "./option/client_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
 
@@ -28,8 +27,7 @@ const parser = merge(
     ...submissionOptions,
   }),
   unattendedOptions,
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const runCommand = defineCommand({

@@ -84,9 +84,8 @@ export const signalCommand = defineCommand({
   async run(flags, io) {
     const options = await serverOptionsOf(flags, io);
     const signal = io.interruption();
-    const { log, stop } = await openLog(flags, io, "info");
+    using log = await openLog(flags, io, "info");
     using _guard = guardAgainstBrokenConnections(log);
-    using _log = { [Symbol.dispose]: stop };
     const { startServer } = await import("./setup/server_start.ts");
     const server = await startServer({ ...options, signal }, log);
     try {

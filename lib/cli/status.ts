@@ -3,12 +3,9 @@
 import { merge, object } from "@optique/core/constructs";
 import { defineCommand } from "./command/command.ts";
 import { withRoom } from "./job/job_session.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
-import { jsonOption } from "./terminal/toggle.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 
-const parser = merge(object({ rtc: rtcOption, json: jsonOption }), roomOptions, logOptions);
+const parser = merge(object(reportOptions), clientOptions);
 
 export const statusCommand = defineCommand({
   examples: ["sleap-rtc status", "sleap-rtc status --json"],

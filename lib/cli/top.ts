@@ -9,8 +9,7 @@ import { integer } from "@optique/core/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { defineCommand } from "./command/command.ts";
 import { withJobs } from "./job/job_setup.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
+import { clientOptions } from "./option/client_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
@@ -31,8 +30,7 @@ const dashboardParser = merge(
     json: toggle("--json", message`Print JSON: one object per change, or the dashboard's URL`),
   }),
   shareOptions,
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 const modeOptions = (options: { readonly hidden?: true }) =>

@@ -9,12 +9,9 @@ import { jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { localJobsOf, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
-import { logOptions } from "./option/log_option.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 import { nameValue } from "./option/name_value.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
-import { jsonOption } from "./terminal/toggle.ts";
 import { originLines } from "./view/origin_text.ts";
 import { whyJson, whyLines } from "./view/why_text.ts";
 
@@ -26,11 +23,9 @@ const parser = merge(
       description:
         message`Job ID, ID prefix or run name (default: your last job), or a table of a study`,
     })),
-    rtc: rtcOption,
-    json: jsonOption,
+    ...reportOptions,
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const whyCommand = defineCommand({

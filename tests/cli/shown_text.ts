@@ -282,9 +282,9 @@ export const VIEWS: Readonly<
     ),
   "a log for programs": async (text) => {
     const io = fakeIo({ isTerminal: false });
-    const { log, stop } = await openLog({ verbose: false, logLevel: "info" }, io, "info");
+    const log = await openLog({ verbose: false, logLevel: "info" }, io, "info");
     log.write("info", text, { said: text });
-    stop();
+    log[Symbol.dispose]();
     return io.errLines;
   },
   "a log": (text) => [

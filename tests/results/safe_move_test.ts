@@ -3,7 +3,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
-import { requireNewFolder } from "../../lib/cli/job/job_option.ts";
+import { requireNewFolder } from "../../lib/os/folder_occupant.ts";
 import {
   readProvenance,
   requestFactsSchema,

@@ -26,9 +26,8 @@ import { UNATTENDED_REATTACH } from "../job/job_option.ts";
 import { openPlanner, sendPlanned } from "../job/job_planning.ts";
 import { requireOneWait, submissionOptions } from "../job/job_submission.ts";
 import { withAcceptedVideos } from "../job/video_question.ts";
-import { logOptions } from "../option/log_option.ts";
+import { clientOptions } from "../option/client_option.ts";
 import { mapsOf } from "../option/mount_option.ts";
-import { roomOptions } from "../option/room_option.ts";
 import { prepareUserFiles } from "../setup/user_files.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
@@ -42,8 +41,7 @@ const STOPPED_EARLY = "The training was stopped before it started, so there is n
 const EXIT_PYTHON_ERROR = 1;
 const parser = merge(
   object({ ...submissionOptions, gpus: optional(option("--gpus", integer({ min: 1 }))) }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 /** A subcommand of `sleap-nn`, or a program that has none, with its arguments. */

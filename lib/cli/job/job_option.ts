@@ -9,14 +9,14 @@ import type { JobView } from "../../client/view/task_view.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { firstOccupant } from "../../os/folder_occupant.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import { secondsValue } from "../option/duration_value.ts";
 import { nameValue } from "../option/name_value.ts";
 import { roomLayer } from "../option/room_option.ts";
+import type { LinkFlags } from "../setup/link_setting.ts";
 import type { Io } from "../terminal/io.ts";
-import { type JobSessionFlags, withRoom } from "./job_session.ts";
+import { withRoom } from "./job_session.ts";
 
 /** Default time to keep reconnecting to a lost worker. */
 export const REATTACH_MS = 10 * SECOND_MS;
@@ -60,7 +60,7 @@ export const outputOption = optional(
  * @throws {Failure} If the room has to be queried and is unreachable.
  */
 export async function resolveJobId(
-  flags: JobSessionFlags & { readonly job: string | undefined },
+  flags: LinkFlags & { readonly job: string | undefined },
   io: Io,
 ): Promise<JobId> {
   return await (await localJobsOf(io)).find(flags.job, () => listRoomJobs(flags, io));
@@ -68,7 +68,7 @@ export async function resolveJobId(
 
 /** Like {@linkcode resolveJobId} for several names. A job that is named twice is returned once. */
 export async function resolveJobIds(
-  flags: JobSessionFlags & { readonly jobs: readonly string[] },
+  flags: LinkFlags & { readonly jobs: readonly string[] },
   io: Io,
 ): Promise<JobId[]> {
   const local = await localJobsOf(io);
@@ -81,7 +81,7 @@ export async function resolveJobIds(
 }
 
 /** Returns `undefined` if this computer is in no room. */
-async function listRoomJobs(flags: JobSessionFlags, io: Io): Promise<JobView[] | undefined> {
+async function listRoomJobs(flags: LinkFlags, io: Io): Promise<JobView[] | undefined> {
   const { loadConfig } = await import("../../settings/config.ts");
   const { roomSetting } = await import("../../settings/room_access.ts");
   const config = await loadConfig(await roomLayer(flags, io), io.env);
@@ -95,7 +95,7 @@ async function listRoomJobs(flags: JobSessionFlags, io: Io): Promise<JobView[] |
  * @throws {UsageError} Also if this computer has submitted none of that study's jobs.
  */
 export async function resolveStudyJobId(
-  flags: JobSessionFlags & { readonly job: string | undefined },
+  flags: LinkFlags & { readonly job: string | undefined },
   io: Io,
 ): Promise<JobId> {
   if (flags.job !== undefined) return await resolveJobId(flags, io);
@@ -114,28 +114,4 @@ export async function localJobsOf(io: Io): Promise<LocalJobs> {
 
 export function reattachMsOf({ reattach }: { readonly reattach: number }): number {
   return reattach * SECOND_MS;
-}
-
-/**
- * Ensures that files of an earlier run cannot be mistaken for this run's results.
- *
- * @throws {UsageError} If `folder` is a file or is not empty.
- */
-export async function requireNewFolder(folder: string): Promise<void> {
-  try {
-    const name = await firstOccupant(folder);
-    if (name !== undefined) {
-      throw new UsageError(
-        `The results folder ${folder} is not empty (it contains ${name}). ` +
-          "Choose a new or empty folder with --output.",
-      );
-    }
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return;
-    if (!(error instanceof Deno.errors.NotADirectory)) throw error;
-    throw new UsageError(
-      `${folder} is a file, not a folder. Choose a new or empty folder with --output.`,
-      { cause: error },
-    );
-  }
 }

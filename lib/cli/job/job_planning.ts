@@ -5,6 +5,7 @@ import type { Planner } from "../../api/planner.ts";
 import type { Room } from "../../api/room.ts";
 import type { NoteListener } from "../../base/note.ts";
 import type { PreparedPlan } from "../../client/submit/prepared_plan.ts";
+import { requireNewFolder } from "../../os/folder_occupant.ts";
 import { dropPermissions, keepPermissionsFor } from "../../os/permissions.ts";
 import type { JobPlan } from "../../planning/job_plan.ts";
 import { loadConfig } from "../../settings/config.ts";
@@ -14,7 +15,7 @@ import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { printDetail } from "../terminal/output_style.ts";
 import { dryRunReport } from "../view/dry_run.ts";
-import { localJobsOf, requireNewFolder } from "./job_option.ts";
+import { localJobsOf } from "./job_option.ts";
 import { withRoom } from "./job_session.ts";
 import type { SubmissionFlags } from "./job_submission.ts";
 

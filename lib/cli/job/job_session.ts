@@ -3,14 +3,12 @@
 import type { PlanSettings } from "../../api/plan_settings.ts";
 import type { Room } from "../../api/room.ts";
 import type { Config } from "../../settings/config.ts";
+import type { LinkFlags } from "../setup/link_setting.ts";
 import type { Io } from "../terminal/io.ts";
-import type { JobSessionFlags } from "./job_setup.ts";
-
-export type { JobSessionFlags };
 
 /** Runs `work` with a `Room` that connects on first use. */
 export async function withRoom<T>(
-  flags: JobSessionFlags,
+  flags: LinkFlags,
   io: Io,
   work: (room: Room, config: Config) => Promise<T>,
   settings?: PlanSettings,

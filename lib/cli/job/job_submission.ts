@@ -7,15 +7,15 @@ import { path } from "@optique/run/valueparser";
 import { UsageError } from "../../base/usage_error.ts";
 import { parseRunName } from "../../protocol/given_name.ts";
 import { type JobDescription, parseDescription } from "../../planning/job_description.ts";
+import { eventOptions } from "../option/client_option.ts";
 import { failoverOptions } from "../option/failover_option.ts";
 import { jobTimeOption } from "../option/lifetime_option.ts";
 import { mapOption, mapsOf, sharedMountOption } from "../option/mount_option.ts";
 import { nameValue } from "../option/name_value.ts";
-import { rtcOption } from "../option/rtc_option.ts";
 import { gpuMemoryValue, typedValue, wordValue } from "../option/typed_value.ts";
+import type { LinkFlags } from "../setup/link_setting.ts";
 import { toggle } from "../terminal/toggle.ts";
 import { reattachOption } from "./job_option.ts";
-import type { JobSessionFlags } from "./job_session.ts";
 
 /** The options of every command that submits a job. */
 export const submissionOptions = {
@@ -52,12 +52,11 @@ export const submissionOptions = {
   noWait: toggle("--no-wait", message`Exit with code 6 if no worker is free`),
   reattach: reattachOption,
   ...failoverOptions,
-  rtc: rtcOption,
-  json: toggle("--json", message`Print one JSON object per line`),
+  ...eventOptions,
 };
 
 /** The flags of a submission, apart from the job's description. */
-export interface SubmissionFlags extends JobSessionFlags {
+export interface SubmissionFlags extends LinkFlags {
   readonly mounts?: readonly string[];
   readonly dryRun: boolean;
   readonly json: boolean;

@@ -2,18 +2,16 @@
 
 import type { NamedJob } from "../../client/tasks/job_lookup.ts";
 import { stateLabel } from "../../client/view/state_label.ts";
-import { SILENT_LOG } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { discoverWorkers } from "../../remote/room/discovery.ts";
 import { namesAmong, workerArgument } from "../../protocol/name/peer_name.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
-import { installationFolder, loadConfig, roomAccessOf } from "../../settings/config.ts";
-import { loadIdentity } from "../../settings/credentials.ts";
 import type { NameKind } from "../option/name_value.ts";
-import { type RoomFlags, roomLayer } from "../option/room_option.ts";
+import type { LinkFlags } from "../setup/link_setting.ts";
 import type { Io } from "../terminal/io.ts";
 import { localJobsOf } from "./job_option.ts";
 import { withRoom } from "./job_session.ts";
+import { withJobs } from "./job_setup.ts";
 
 /**
  * Timeout for the room's response. Higher: Tab hangs longer offline. Lower: slow rooms are missed.
@@ -30,9 +28,10 @@ export async function knownNames(
   words: readonly string[],
   io: Io,
 ): Promise<Map<string, string>> {
+  const interruption = () => AbortSignal.timeout(TIMEOUT_MS);
   // Errors would garble the line being typed. The command itself will report them.
-  const quiet = { ...io, err: () => {}, stdin: () => Promise.resolve("") };
-  const flags = roomFlagsIn(words);
+  const quiet = { ...io, err: () => {}, stdin: () => Promise.resolve(""), interruption };
+  const flags = flagsIn(words);
   const stored = await localJobsOf(quiet);
   if (kind === "JOB") {
     const jobs = await askJobs(flags, quiet).catch(() => stored.list());
@@ -53,7 +52,7 @@ export async function knownNames(
   return new Map(workers.map(({ peer_id, status }) => [nameOf(peer_id), status]));
 }
 
-function roomFlagsIn(words: readonly string[]): RoomFlags {
+function flagsIn(words: readonly string[]): LinkFlags {
   const valueOf = (option: string) => words.find((_, index) => words[index - 1] === option);
   return {
     server: valueOf("--server"),
@@ -62,25 +61,21 @@ function roomFlagsIn(words: readonly string[]): RoomFlags {
     roomId: valueOf("--room-id"),
     tokenFile: valueOf("--token-file"),
     secretFile: valueOf("--secret-file"),
+    rtc: undefined,
+    verbose: false,
+    logLevel: undefined,
   };
 }
 
-async function askRoom(flags: RoomFlags, io: Io): Promise<WorkerList> {
-  const room = roomAccessOf(await loadConfig(await roomLayer(flags, io), io.env));
-  const identity = await loadIdentity(installationFolder(io.env));
-  const { list } = await discoverWorkers(room, {}, {
-    identity,
-    log: SILENT_LOG,
-    signal: AbortSignal.timeout(TIMEOUT_MS),
+function askRoom(flags: LinkFlags, io: Io): Promise<WorkerList> {
+  return withJobs({ ...flags, willLink: false }, io, async (options) => {
+    return (await discoverWorkers(options.room, {}, options)).list;
   });
-  return list;
 }
 
 /** Returns the jobs whose keepers respond in time. */
-function askJobs(flags: RoomFlags, io: Io): Promise<NamedJob[]> {
-  const sessionFlags = { ...flags, rtc: undefined, verbose: false, logLevel: undefined };
-  const interruption = () => AbortSignal.timeout(TIMEOUT_MS);
-  return withRoom(sessionFlags, { ...io, interruption }, async (room) => {
+function askJobs(flags: LinkFlags, io: Io): Promise<NamedJob[]> {
+  return withRoom(flags, io, async (room) => {
     const jobs = await room.list({ waitMs: TIMEOUT_MS });
     return jobs.map((job) => ({ ...job, standing: stateLabel(job) }));
   });

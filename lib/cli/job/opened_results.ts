@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { signalChild } from "../../os/platform/process_group.ts";
 import { selfCommand } from "../../os/self_command.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
+import type { LinkFlags } from "../setup/link_setting.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { localJobsOf, resolveStudyJobId } from "./job_option.ts";
-import type { JobSessionFlags } from "./job_session.ts";
 import { openInSleap } from "./sleap_label.ts";
 
 /**
@@ -16,7 +16,7 @@ import { openInSleap } from "./sleap_label.ts";
  * code.
  */
 export async function fetchAndOpen(
-  flags: JobSessionFlags & {
+  flags: LinkFlags & {
     readonly job: string | undefined;
     readonly output: string | undefined;
   },

@@ -1,6 +1,5 @@
 /** Shows a followed job and prints its outcome, for every command that downloads results. */
 
-import { UsageError } from "../../base/usage_error.ts";
 import type { FollowOptions } from "../../client/follow/following.ts";
 import type { Job } from "../../api/job.ts";
 import { requireBatchExports } from "../../client/view/export_failure.ts";
@@ -20,7 +19,7 @@ import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { pathStyle } from "../terminal/output_style.ts";
 import type { Detachment } from "./detachment.ts";
-import { localJobsOf, requireNewFolder } from "./job_option.ts";
+import { localJobsOf } from "./job_option.ts";
 import { type DisplayFlags, JobScreens } from "./job_screens.ts";
 import { doneReporter, printResults, type ResultsReport } from "./result_summary.ts";
 
@@ -129,30 +128,5 @@ export async function printJobEnd(
     }
     default:
       return end satisfies never;
-  }
-}
-
-/**
- * Checks that an existing job's results folder is free, after a warning about any stale exports.
- *
- * @throws {UsageError} If the folder is not empty, even if the room is also unreachable.
- * @throws {Failure} If the room is unreachable.
- */
-export async function requireFreeResultsFolder(
-  job: Job,
-  output: string | undefined,
-  io: Io,
-): Promise<void> {
-  for (const warning of await (await localJobsOf(io)).exportWarnings(job.id)) io.err(warning);
-  try {
-    await job.keep();
-  } finally {
-    const folder = await job.ownFolder(output);
-    if (folder !== undefined) {
-      await requireNewFolder(folder).catch((error: unknown) => {
-        if (error instanceof UsageError) job.recordRefusal(error.message);
-        throw error;
-      });
-    }
   }
 }

@@ -1,7 +1,7 @@
 /** Runs `export`, and prints its outcome. The room is loaded only if a worker has work to do. */
 
 import { basename } from "node:path";
-import type { ExportReport, TableJob, TableOutcome } from "../../client/tables/export_contract.ts";
+import type { ExportReport } from "../../client/tables/export_contract.ts";
 import { count } from "../../text/amount.ts";
 import { systemClock } from "../../os/clock.ts";
 import { shownPath } from "../../os/shown_path.ts";
@@ -24,7 +24,7 @@ export async function exportTables(flags: ExportFlags, io: Io): Promise<number> 
       const { loadConfig } = await import("../../settings/config.ts");
       return (await loadConfig({}, io.env)).get("ignore_flags")?.value ?? [];
     },
-    run: (job) => runJob(job, flags, io),
+    run: async (job) => (await import("./table_job.ts")).followTableJob(job, flags, io),
   }, (report) => printReport(report, flags, io));
   return EXIT.ok;
 }
@@ -71,9 +71,4 @@ function summaryText({ folder, recordings }: ExportReport, changes: string): str
   return changes === ""
     ? `${shownPath(folder)} is up to date: ${contents}.`
     : `${changes} ${shownPath(folder)} has ${contents}.`;
-}
-
-async function runJob(job: TableJob, flags: ExportFlags, io: Io): Promise<readonly TableOutcome[]> {
-  const { followTableJob } = await import("./table_job.ts");
-  return await followTableJob(job, flags, io);
 }

@@ -3,14 +3,15 @@
 import type { ExportOptions } from "../../api/contract.ts";
 import type { TableJob, TableOutcome } from "../../client/tables/export_contract.ts";
 import { keepPermissionsFor } from "../../os/permissions.ts";
+import type { LinkFlags } from "../setup/link_setting.ts";
 import type { Io } from "../terminal/io.ts";
 import { planSettings } from "./job_planning.ts";
 import { JobScreens } from "./job_screens.ts";
-import { type JobSessionFlags, withRoom } from "./job_session.ts";
+import { withRoom } from "./job_session.ts";
 import { count } from "../../text/amount.ts";
 
 /** The options of `export`. */
-export type ExportFlags = ExportOptions & JobSessionFlags & { readonly json: boolean };
+export type ExportFlags = ExportOptions & LinkFlags & { readonly json: boolean };
 
 /** @throws {Failure} If the room is unreachable, or no worker would run the job. */
 export async function followTableJob(

@@ -14,6 +14,7 @@ import {
 import { type OldWorkerJobOptions, runOnOldWorker } from "../../legacy/old_worker_job.ts";
 import { legacyRoomAccess, listLegacyWorkers } from "../../legacy/room.ts";
 import { confineSearch } from "../../os/disk/confinement.ts";
+import { requireNewFolder } from "../../os/folder_occupant.ts";
 import { pause } from "../../os/pause.ts";
 import { dropPermissions } from "../../os/permissions.ts";
 import { enableWakeLock, stayAwake } from "../../os/wake_lock.ts";
@@ -25,7 +26,6 @@ import { prepareTracking, type TrackingOptions } from "../../planning/tracking_r
 import { type TrainingOptions } from "../../planning/training_inputs.ts";
 import { prepareTraining } from "../../planning/training_request.ts";
 import { loadConfig, type RoomAccess } from "../../settings/config.ts";
-import { requireNewFolder } from "../job/job_option.ts";
 import { openLog } from "../option/log_option.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
 import { requireValue } from "../option/typed_value.ts";
@@ -133,8 +133,7 @@ async function runOnOld(
   };
   const library = await requireNativeLibrary();
   await using job = await prepare(flags);
-  const { log, stop } = await openLog(flags, io, "warning");
-  using _log = { [Symbol.dispose]: stop };
+  using log = await openLog(flags, io, "warning");
   await enableWakeLock(log);
   // An old worker's job is lost with its connection.
   using _awake = stayAwake();

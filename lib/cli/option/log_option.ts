@@ -40,7 +40,7 @@ const STYLES: Readonly<Record<LogLevel, Style>> = {
 
 /**
  * Starts logging to standard error. Unless `SLEAP_RTC_LOG` chooses, a redirected log is JSON, but
- * a command's occasional warnings have the form of its other output. The caller must call `stop`.
+ * a command's occasional warnings have the form of its other output.
  */
 export async function openLog(
   flags: {
@@ -50,7 +50,7 @@ export async function openLog(
   },
   io: Io,
   defaultLevel: LogLevel,
-): Promise<{ readonly log: Log; stop(): void }> {
+): Promise<Log & Disposable> {
   const { jsonLine, startLogging } = await import("../../os/logging.ts");
   const wanted = io.env("SLEAP_RTC_LOG");
   const isLevelChosen = flags.verbose || flags.logLevel !== undefined;
@@ -63,11 +63,11 @@ export async function openLog(
       (isJson ? escapeHarmful(jsonLine(notice)) : prettyLogLine(notice, io.isColored)),
     write: io.err,
   });
-  if (isJson || isLevelChosen) return { log, stop };
-  const write: Log["write"] = (level, text, { event, ...fields } = {}) => {
+  const writeNotable: Log["write"] = (level, text, { event, ...fields } = {}) => {
     if (!ROUTINE_EVENTS.has(event)) log.write(level, text, fields);
   };
-  return { log: { write }, stop };
+  const writeAll: Log["write"] = (...entry) => log.write(...entry);
+  return { write: isJson || isLevelChosen ? writeAll : writeNotable, [Symbol.dispose]: stop };
 }
 
 /** Formats a log entry as its time, level, message and fields. */

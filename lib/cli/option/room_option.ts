@@ -3,6 +3,7 @@
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
@@ -49,14 +50,7 @@ export const roomOptions = object("Room", {
 });
 
 /** The parsed {@linkcode roomOptions}. */
-export interface RoomFlags {
-  readonly server: string | undefined;
-  readonly ca: string | undefined;
-  readonly inviteFile: string | undefined;
-  readonly roomId: string | undefined;
-  readonly tokenFile: string | undefined;
-  readonly secretFile: string | undefined;
-}
+export type RoomFlags = InferValue<typeof roomOptions>;
 
 /** Converts `--server` and `--ca` to settings. */
 export function serverLayer({ server, ca }: Pick<RoomFlags, "server" | "ca">): Layer {

@@ -10,10 +10,9 @@ import { path } from "@optique/run/valueparser";
 import { WORKERS_MAX } from "../../base/limits.ts";
 import { GIGABYTE } from "../../base/quantity.ts";
 import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import { clientOptions } from "../option/client_option.ts";
 import { durationValue } from "../option/duration_value.ts";
-import { logOptions } from "../option/log_option.ts";
 import { mapOption, mountOption } from "../option/mount_option.ts";
-import { roomOptions } from "../option/room_option.ts";
 import { rtcOption } from "../option/rtc_option.ts";
 import { runnerChoice } from "../option/runner_option.ts";
 import { sandboxOption } from "../option/sandbox_option.ts";
@@ -83,8 +82,7 @@ export const poolOptions = merge(
     rtc: rtcOption,
     noDirect: toggle("--no-direct", message`Do not open a TCP port on this computer or the nodes`),
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 /** The parsed {@linkcode poolOptions}. */

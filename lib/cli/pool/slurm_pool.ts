@@ -89,8 +89,7 @@ export async function runSlurmPool(flags: PoolFlags, io: Io): Promise<number> {
   const setup = await runnerSetup(flags.runners, config, io.env);
   using _trainers = await holdManagedTrainers(setup.executables, io.env);
   const mounts = await openMounts(config);
-  const { log, stop } = await openLog(flags, io, "info");
-  using _log = { [Symbol.dispose]: stop };
+  using log = await openLog(flags, io, "info");
   using _guard = guardAgainstBrokenConnections(log);
   const environment = { ...Deno.env.toObject(), ...settings && { SLEAP_RTC_CONFIG: settings } };
   const ca = config.get("ca")?.value;

@@ -5,23 +5,13 @@ import type { InferValue } from "@optique/core/parser";
 import { type LedgerReading, readLedger } from "../../remote/record/room_ledger.ts";
 import { installationFolder } from "../../settings/config.ts";
 import { cleanText } from "../../text/terminal_text.ts";
-import { logOptions } from "../option/log_option.ts";
-import { roomOptions } from "../option/room_option.ts";
-import { rtcOption } from "../option/rtc_option.ts";
+import { clientOptions, reportOptions } from "../option/client_option.ts";
 import { roomAccess } from "../room/owned_room.ts";
 import { withRoomLinks } from "../room/room_links.ts";
 import type { Io } from "../terminal/io.ts";
-import { jsonOption } from "../terminal/toggle.ts";
 
 /** The options of every command that queries the workers' records. */
-export const recordOptions = merge(
-  object({
-    rtc: rtcOption,
-    json: jsonOption,
-  }),
-  roomOptions,
-  logOptions,
-);
+export const recordOptions = merge(object(reportOptions), clientOptions);
 /** The parsed {@linkcode recordOptions}. */
 export type RecordFlags = InferValue<typeof recordOptions>;
 

@@ -4,10 +4,8 @@ import type { PresentMembers } from "../../protocol/member/computer.ts";
 import { addLinkedClients } from "../../remote/room/linked_clients.ts";
 import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
-import { installationFolder, loadConfig, type RoomAccess } from "../../settings/config.ts";
-import { loadIdentity } from "../../settings/credentials.ts";
-import { linkSettings } from "../setup/link_setting.ts";
-import { openLog } from "../option/log_option.ts";
+import { loadConfig, type RoomAccess } from "../../settings/config.ts";
+import { type LinkFlags, withLinks } from "../setup/link_setting.ts";
 import { rtcLayer } from "../option/rtc_option.ts";
 import type { Io } from "../terminal/io.ts";
 import type { RoomActionFlags } from "./action_flags.ts";
@@ -17,23 +15,12 @@ import type { RoomActionFlags } from "./action_flags.ts";
  */
 export async function withRoomLinks<T>(
   room: RoomAccess,
-  flags: Pick<RoomActionFlags, "rtc" | "verbose" | "logLevel">,
+  flags: LinkFlags,
   io: Io,
   use: (options: LinkedOptions) => Promise<T>,
 ): Promise<T> {
   const config = await loadConfig(rtcLayer(flags.rtc), io.env);
-  const { log, stop } = await openLog(flags, io, "warning");
-  try {
-    return await use({
-      room,
-      identity: await loadIdentity(installationFolder(io.env)),
-      ...await linkSettings(config, log),
-      log,
-      signal: io.interruption(),
-    });
-  } finally {
-    stop();
-  }
+  return await withLinks(room, config, flags, io, use);
 }
 
 /** Completes the server's list of connected peers with the clients that only the workers know of. */

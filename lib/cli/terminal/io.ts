@@ -109,6 +109,11 @@ export interface Io extends Writers {
   readonly detacher?: Detacher;
 }
 
+/** A terminal's width and colour support. */
+export type Screen = Pick<Io, "columns" | "isColored">;
+/** The same with a number of lines, which may be `Infinity`. */
+export type LiveScreen = Screen & Pick<Io, "rows">;
+
 /** Limit on standard input, so that piping in the wrong thing fails quickly. */
 const STDIN_BYTES_MAX = 1024 * 1024;
 const COLUMNS_DEFAULT = 80;

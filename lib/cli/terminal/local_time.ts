@@ -2,7 +2,7 @@
 
 import { MINUTE_MS } from "../../base/time.ts";
 
-const LENGTHS = { day: 10, minute: 16, millisecond: 23 } as const;
+const LENGTHS = { day: 10, minute: 16, second: 19, millisecond: 23 } as const;
 
 /** Such as `2026-03-02 18:00`. */
 export function localTime(atMs: number, precision: keyof typeof LENGTHS): string {

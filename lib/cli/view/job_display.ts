@@ -16,6 +16,7 @@ import { cleanText, fitText, paint } from "../../text/terminal_text.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
 import { isNotice, stageOf } from "../../sleap/runner/stage_title.ts";
+import type { LiveScreen } from "../terminal/io.ts";
 import type { PathStyle } from "../terminal/output_style.ts";
 import { evaluatingSince, hasLosses, isRunning, type JobProgress } from "./job_progress.ts";
 import { isSlowLink, linkingText, linkText, stallText } from "./link_text.ts";
@@ -33,13 +34,6 @@ import {
 } from "./progress_text.ts";
 import { waitingText } from "./queue_text.ts";
 import { sweepLines } from "./sweep_text.ts";
-
-/** The terminal's size and colour support. */
-export interface LiveScreen {
-  readonly columns: number;
-  readonly rows: number;
-  readonly isColored: boolean;
-}
 
 /** The level of detail of plain output. */
 export interface PlainStyle {

@@ -53,38 +53,18 @@ export function jobReport(
   found: PredictionCount | undefined,
   showPath: PathStyle = fullPath,
 ): string {
-  const { jobId, worker, folder, files, epochs, isStoppedEarly, metrics, warnings } = result;
+  const { jobId, worker, folder, epochs, isStoppedEarly } = result;
   const isPartial = partialPredictionsIn(result) !== undefined;
   if (isJson) {
-    const losses = {
+    return doneJson(result, found, {
+      epochs,
       first_loss: result.firstLoss ?? null,
       last_loss: result.lastLoss ?? null,
       first_val_loss: result.valLosses?.[0] ?? null,
       last_val_loss: result.valLosses?.[1] ?? null,
       diverged: result.isDiverged === true,
-    };
-    const early = {
       stopped_early: isStoppedEarly,
       ...isPartial && { partial: true },
-      ...missingJson(result.missing),
-    };
-    return jsonText({
-      event: "done",
-      ok: true,
-      job: {
-        id: jobId,
-        worker,
-        folder,
-        epochs,
-        ...losses,
-        ...early,
-        ...found && foundJson(found),
-        metrics,
-        accuracy: result.accuracy,
-        warnings,
-        quality: result.quality?.map(qualityJson),
-        files: listedFiles(files),
-      },
     });
   }
   const end = isStoppedEarly ? "Stopped early" : "Done";
@@ -96,6 +76,29 @@ export function jobReport(
     `${isPartial ? "partial " : ""}results in ${showPath(folder)}`,
   ];
   return `${info.join(", ")}${isPartial ? `. ${RESUME_ADVICE}` : ""}`;
+}
+
+/** Returns the `done` event. `run` has the keys that only a command that has followed the job prints. */
+export function doneJson(
+  result: Pick<FinishedRun, "jobId" | "worker" | "folder" | "files"> & Measured,
+  found: PredictionCount | undefined,
+  run: object = {},
+): string {
+  const { jobId: id, worker, folder, metrics, accuracy, warnings } = result;
+  const job = {
+    id,
+    worker,
+    folder,
+    ...run,
+    ...missingJson(result.missing),
+    ...found && foundJson(found),
+    metrics,
+    accuracy,
+    warnings,
+    quality: result.quality?.map(qualityJson),
+    files: listedFiles(result.files),
+  };
+  return jsonText({ event: "done", ok: true, job });
 }
 
 /** Returns the epochs and validation losses of one model of a pair. */

@@ -14,6 +14,7 @@ import type { WorkerList } from "../../protocol/worker/query.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import { timeLeftMs } from "../../protocol/worker/time_left.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
+import type { Screen } from "../terminal/io.ts";
 import { freeGpusText, gpuColumns } from "./gpu_table.ts";
 import { trainerLines } from "./room_trainers.ts";
 import { versionColumn, versionNote } from "./room_version.ts";
@@ -33,12 +34,6 @@ export type Answered =
     /** A single worker, or a local replica of its room state. */
     | { readonly via: "worker" | "replica"; readonly worker: PeerId }
   );
-
-/** The terminal's width and colour support. */
-export interface Screen {
-  readonly columns: number;
-  readonly isColored: boolean;
-}
 
 const SEEN: Column<GpuRow> = {
   head: "SEEN",

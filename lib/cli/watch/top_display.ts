@@ -12,19 +12,12 @@ import { personOf } from "../../protocol/member/person.ts";
 import { clientName, namesAmong } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint } from "../../text/terminal_text.ts";
 import { ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
+import type { LiveScreen } from "../terminal/io.ts";
 import { freeGpusText, gpuColumns, withValues } from "../view/gpu_table.ts";
 import { linkPathText } from "../view/link_text.ts";
 import { versionColumn } from "../view/room_version.ts";
 import { type Column, fitName, tableLines } from "../view/table.ts";
 import type { TopProgress, TopView } from "./top_view.ts";
-
-/** The terminal's size and colour support. */
-export interface TopSize {
-  readonly columns: number;
-  /** Maximum number of lines, or `Infinity` for no limit. */
-  readonly rows: number;
-  readonly isColored: boolean;
-}
 
 /** The width that run names are truncated to. */
 const RUN_COLUMNS = 26;
@@ -44,7 +37,7 @@ interface Section {
 const SECTION_ROWS_MIN = 3;
 
 /** Renders the view in at most `rows` lines of at most `columns` characters. */
-export function topLines(view: TopView, { columns, rows, isColored }: TopSize): string[] {
+export function topLines(view: TopView, { columns, rows, isColored }: LiveScreen): string[] {
   const fit = (text: string) => fitText(cleanText(text), columns);
   const gpus = roomGpus(view.list.workers, Date.now());
   const lines = stateLines(view, gpus).map((text, index) =>

@@ -9,6 +9,7 @@ import { cleanText } from "../../text/terminal_text.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import type { CurrentJob, WorkerView } from "../../protocol/worker/worker.ts";
+import { localTime } from "../terminal/local_time.ts";
 
 /** A change in the room, or in the connection that watches it. */
 export type WatchUpdate = RoomChange | Exclude<WatchEvent, { readonly type: "changed" }>;
@@ -56,7 +57,7 @@ export function watchUpdateLine(
   const age = stale && update.type.startsWith("worker_")
     ? ` [stale for ${formatDuration(staleMs)}]`
     : "";
-  return `${timeOfDay(wallMs)} ${cleanText(textOf(update, nameOf))}${age}`;
+  return `${localTime(wallMs, "second").slice(-8)} ${cleanText(textOf(update, nameOf))}${age}`;
 }
 
 /** Returns an update as a `--json` object. */
@@ -162,11 +163,4 @@ function differenceOf(before: WorkerView, after: WorkerView): string {
 
 function jobText(job: CurrentJob | null): string {
   return job === null ? "" : ` (${job.job_id} from ${personOf(job)})`;
-}
-
-/** The local time as `12:03:04`. */
-function timeOfDay(wallMs: number): string {
-  const date = new Date(wallMs);
-  return [date.getHours(), date.getMinutes(), date.getSeconds()]
-    .map((part) => String(part).padStart(2, "0")).join(":");
 }

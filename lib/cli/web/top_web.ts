@@ -8,13 +8,14 @@ import { loadPageFiles } from "../../web/page_files.ts";
 import { PageServer } from "../../web/page_server.ts";
 import { RoomFeed } from "../../web/room_feed.ts";
 import { planSettings } from "../job/job_planning.ts";
-import { type JobSessionFlags, withRoom } from "../job/job_session.ts";
+import { withRoom } from "../job/job_session.ts";
+import type { LinkFlags } from "../setup/link_setting.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { browserCommand, openBrowser } from "./browser.ts";
 
 /** The options of `top --web`. */
-export interface TopWebFlags extends JobSessionFlags {
+export interface TopWebFlags extends LinkFlags {
   readonly port: number | undefined;
   readonly json: boolean;
   readonly readOnly: boolean;

@@ -127,10 +127,9 @@ export async function serveRoom(
   const mounts = await openMounts(config);
   const installation = { home, identity, leaving, runners, executables, mounts };
 
-  const { log, stop } = await openLog(flags, io, "info");
+  using log = await openLog(flags, io, "info");
   using _guard = guardAgainstBrokenConnections(log);
   using _trimming = keepNativeHeapTrimmed();
-  using _log = { [Symbol.dispose]: stop };
   await prepareProcess(log, io);
   const locks = join(home, "gpus");
   await using gpus = await gpuSetup(flags.gpus, config, { env: io.env, locks, log });

@@ -10,7 +10,7 @@ async function logged(
 ): Promise<readonly string[]> {
   const io = fakeIo(options);
   const given = { verbose: flags.verbose ?? false, logLevel: flags.logLevel };
-  const { log, stop } = await openLog(given, io, "info");
+  const log = await openLog(given, io, "info");
   try {
     log.write("debug", "Detail");
     log.write("info", "Joined {room} sleap1.hunter2", {
@@ -21,7 +21,7 @@ async function logged(
       list: ["x", "sleap1.hunter2"],
     });
   } finally {
-    stop();
+    log[Symbol.dispose]();
   }
   return io.errLines;
 }
@@ -62,13 +62,13 @@ Deno.test("a command's redirected warning is text, unless JSON or a log was requ
   ] as const;
   for (const [flags, expected] of cases) {
     const io = fakeIo({});
-    const { log, stop } = await openLog(
+    const log = await openLog(
       { verbose: false, logLevel: undefined, ...flags },
       io,
       "warning",
     );
     log.write("warning", "No response", { event: "server_slow" });
-    stop();
+    log[Symbol.dispose]();
     match(io.errLines.join(), expected);
   }
 });
@@ -77,19 +77,19 @@ Deno.test("elections are logged on a terminal only on request, and always as JSO
   const cases = [[true, false, 0], [true, true, 1], [false, false, 1]] as const;
   for (const [isTerminal, verbose, expected] of cases) {
     const io = fakeIo({ isTerminal });
-    const { log, stop } = await openLog({ verbose, logLevel: undefined }, io, "info");
+    const log = await openLog({ verbose, logLevel: undefined }, io, "info");
     log.write("info", "Admin elected: gpu", { event: "admin_elected" });
-    stop();
+    log[Symbol.dispose]();
     equal(io.errLines.length, expected);
   }
 });
 
 Deno.test("a terminal shows neither the completed mesh nor the codes of events", async () => {
   const io = fakeIo({ isTerminal: true });
-  const { log, stop } = await openLog({ verbose: false, logLevel: undefined }, io, "info");
+  const log = await openLog({ verbose: false, logLevel: undefined }, io, "info");
   log.write("info", "Connected", { event: "mesh_complete", workers: 1 });
   log.write("info", "A worker has left", { event: "peer_left", peer_id: "a" });
-  stop();
+  log[Symbol.dispose]();
   deepEqual(io.errLines.map((line) => line.replace(/^\S+ info +/, "")), [
     "A worker has left peer_id=a",
   ]);

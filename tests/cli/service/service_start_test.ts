@@ -68,9 +68,9 @@ Deno.test("service: lines get a priority only if the journal reads them", ON_LIN
   const { dev, ino } = fstatSync(2);
   for (const [stream, start] of [[`${dev}:${ino}`, /^<4>\{/], ["0:0", /^\{/]] as const) {
     const io = fakeIo({ env: { JOURNAL_STREAM: stream } });
-    const { log, stop } = await openLog({ verbose: false, logLevel: undefined }, io, "info");
+    const log = await openLog({ verbose: false, logLevel: undefined }, io, "info");
     log.write("warning", "The disk is nearly full");
-    stop();
+    log[Symbol.dispose]();
     match(io.errLines.join(), start);
   }
 });
