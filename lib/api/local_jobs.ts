@@ -2,6 +2,7 @@
 
 import type { JobId } from "../base/id.ts";
 import type { ExportContext, ExportReport } from "../client/tables/export_contract.ts";
+import { videoTitle } from "../client/view/job_names.ts";
 import type { writeDefaultConfigs } from "../planning/config_export.ts";
 import type { RecordedStatus } from "../protocol/job/saved_progress.ts";
 import type { SavedResults } from "../results/result_folder.ts";
@@ -109,12 +110,12 @@ export class LocalJobs {
     return await reviewFolder(folder, options, this.#store);
   }
 
-  /** Returns the video that a run predicts on, if it was submitted here. */
-  async video(id: JobId): Promise<string | undefined> {
+  /** Returns the video that a run predicts on, or else the run's name, if it is known here. */
+  async title(id: JobId): Promise<string | undefined> {
     const submission = await this.#store.submission(parentJobId(id));
     const task = submission?.tasks.find((task) => task.id === jobOfRunId(id));
-    if (!task || !kindTraits(task.request_facts?.options["kind"]).predicts) return undefined;
-    return submission?.is_batch ? task.name : task.package;
+    if (!task || !kindTraits(task.request_facts?.options["kind"]).predicts) return this.runName(id);
+    return videoTitle(submission?.is_batch ? task.name : task.package);
   }
 
   /** Returns the name of a run, if it was submitted or followed here. */

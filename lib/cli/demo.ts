@@ -2,8 +2,8 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { defineCommand } from "./command/command.ts";
 import { rtcOption } from "./option/rtc_option.ts";
@@ -20,12 +20,7 @@ const parser = object({
     description: message`Only write the sample package, so that you can try the train command`,
   })),
   rtc: rtcOption,
-  verbose: withDefault(
-    flag("-v", "--verbose", {
-      description: message`Also show each epoch and the trainer's output`,
-    }),
-    false,
-  ),
+  verbose: toggle(["-v", "--verbose"], message`Also show each epoch and the trainer's output`),
   json: toggle("--json", message`Print one JSON object; progress goes to standard error`),
 });
 

@@ -2,8 +2,6 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { flag } from "@optique/core/primitives";
 import type { LogLine } from "../client/tasks/job_log.ts";
 import { ProgressBars } from "../client/view/progress_bars.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
@@ -12,14 +10,12 @@ import { lastJobArgument, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
 import { clientOptions, eventOptions } from "./option/client_option.ts";
 import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(
   object("Job", {
     job: lastJobArgument,
-    follow: withDefault(
-      flag("-f", "--follow", { description: message`Print new lines until the job has finished` }),
-      false,
-    ),
+    follow: toggle(["-f", "--follow"], message`Print new lines until the job has finished`),
     ...eventOptions,
   }),
   clientOptions,

@@ -2,8 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { multiple, optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { multiple, optional } from "@optique/core/modifiers";
+import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
@@ -14,6 +14,7 @@ import { wordValue } from "./option/typed_value.ts";
 import type { RoomActionFlags } from "./room/action_flags.ts";
 import { leave, list, remove, restore, use } from "./room/saved_room_actions.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 /** Maximum number of names in one command: enough for a full room. */
 const NAMES_MAX = 64;
@@ -46,12 +47,7 @@ const parser = merge(
     output: optional(option("--output", path({ metavar: "FILE" }), {
       description: message`With rotate: save the new invite to this new file`,
     })),
-    yes: withDefault(
-      flag("-y", "--yes", {
-        description: message`With leave or delete: do not ask for confirmation`,
-      }),
-      false,
-    ),
+    yes: toggle(["-y", "--yes"], message`With leave or delete: do not ask for confirmation`),
     ...reportOptions,
   }),
   clientOptions,

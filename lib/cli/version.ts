@@ -2,8 +2,6 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { flag } from "@optique/core/primitives";
 import { UsageError } from "../base/usage_error.ts";
 import { meshBackendName, selectBackend } from "../net/link/webrtc/backend.ts";
 import { sourceCommit } from "../os/source_commit.ts";
@@ -14,18 +12,16 @@ import { defineCommand } from "./command/command.ts";
 import { runnerSetup } from "./setup/worker_setup.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
-import { jsonOption } from "./terminal/toggle.ts";
+import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { gpuJson, gpuLines } from "./view/gpu_view.ts";
 
 export const versionCommand = defineCommand({
   examples: ["sleap-rtc version", "sleap-rtc version --verbose", "sleap-rtc version --json"],
   exits: [],
   parser: object({
-    verbose: withDefault(
-      flag("-v", "--verbose", {
-        description: message`Also list the NVIDIA GPUs and how they were detected`,
-      }),
-      false,
+    verbose: toggle(
+      ["-v", "--verbose"],
+      message`Also list the NVIDIA GPUs and how they were detected`,
     ),
     json: jsonOption,
   }),

@@ -138,7 +138,8 @@ class Demonstration {
 
   async #play(lab: Lab): Promise<{ readonly report: DemoReport; readonly folder: string }> {
     const { workers, mesh_ms } = await this.#formMesh(lab);
-    const discovery_ms = await this.#showDiscovery(lab, workers);
+    this.#narrator.step("List the workers");
+    const discovery_ms = await this.#discoverAll(lab, workers);
     const { result, rtc } = await new DemoTraining(lab, {
       request: this.#request,
       folder: this.#folder,
@@ -172,11 +173,6 @@ class Demonstration {
       `Full mesh: each worker is connected to the other ${workers.length - 1}, ${after}`,
     );
     return { workers, mesh_ms };
-  }
-
-  async #showDiscovery(lab: Lab, expected: readonly LabWorker[]): Promise<number> {
-    this.#narrator.step("List the workers");
-    return await this.#discoverAll(lab, expected);
   }
 
   /** Prints the output of `sleap-rtc discover`, and checks that exactly `expected` are alive. */

@@ -2,21 +2,19 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import type { Log, LogLevel } from "../../base/log.ts";
 import { journalPrefix } from "../../os/journal.ts";
 import type { Notice } from "../../os/logging.ts";
 import { cleanText, escapeHarmful, paint, type Style } from "../../text/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
+import { toggle } from "../terminal/toggle.ts";
 import { wordValue } from "./typed_value.ts";
 
 /** `--verbose` and `--log-level`. */
 export const logOptions = object("Logging", {
-  verbose: withDefault(
-    flag("-v", "--verbose", { description: message`Show detailed output and debug logs` }),
-    false,
-  ),
+  verbose: toggle(["-v", "--verbose"], message`Show detailed output and debug logs`),
   logLevel: optional(
     option("--log-level", wordValue(["debug", "info", "warning", "error"], { metavar: "LEVEL" }), {
       description: message`Minimum level to log`,

@@ -7,8 +7,12 @@ import { flag } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 
 /** An option that is true if it is given, and false otherwise. */
-export function toggle(name: OptionName, description: Message): Parser<"sync", boolean, unknown> {
-  return withDefault(flag(name, { description }), false);
+export function toggle(
+  names: OptionName | readonly [short: OptionName, long: OptionName],
+  description: Message,
+): Parser<"sync", boolean, unknown> {
+  const [first, ...others] = typeof names === "string" ? [names] as const : names;
+  return withDefault(flag(first, ...others, { description }), false);
 }
 
 /** `--json`, for a command that prints a single result. */

@@ -2,7 +2,6 @@
 
 import { Room } from "../../api/room.ts";
 import type { RoomOptions } from "../../client/connection/job_context.ts";
-import { videoTitle } from "../../client/view/job_names.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -222,17 +221,12 @@ class TopRoom {
       if (summary === undefined) continue;
       const known = this.#jobs.reported.get(runId);
       reported.set(runId, {
-        runName: known ? known.runName : await this.#ownName(runId) ?? givenName(summary),
+        runName: known ? known.runName : await this.#room.local.title(runId) ?? givenName(summary),
         epochs: summary.curve.at(-1)?.epoch ?? 0,
         lastLoss: summary.curve.findLast(({ train }) => train !== null)?.train ?? null,
         phase: summary.current,
       });
     }
     this.#jobs = { progress, reported };
-  }
-
-  async #ownName(runId: JobId): Promise<string | undefined> {
-    const video = await this.#room.local.video(runId);
-    return video === undefined ? await this.#room.local.runName(runId) : videoTitle(video);
   }
 }

@@ -60,32 +60,20 @@ export class Lab {
   readonly identity: PeerIdentity;
   readonly workers: LabWorker[] = [];
   readonly #rtc: RtcChoice;
-  readonly #bin: string | undefined;
-  readonly #site: Site;
-  readonly #serverEnvironment: Readonly<Record<string, string>>;
+  readonly #launch: LaunchContext;
   /** Every process started in this room, including workers that never became ready. */
   readonly #started: Program[] = [];
   #server: Program;
 
   private constructor(
-    parts: {
-      folder: string;
-      room: RoomAccess;
-      identity: PeerIdentity;
-      rtc: RtcChoice;
-      server: Program;
-      bin: string | undefined;
-      site: Site;
-      serverEnvironment: Readonly<Record<string, string>>;
-    },
+    launch: LaunchContext,
+    parts: { room: RoomAccess; identity: PeerIdentity; rtc: RtcChoice; server: Program },
   ) {
-    this.folder = parts.folder;
+    this.folder = launch.folder;
     this.room = parts.room;
     this.identity = parts.identity;
     this.#rtc = parts.rtc;
-    this.#bin = parts.bin;
-    this.#site = parts.site;
-    this.#serverEnvironment = parts.serverEnvironment;
+    this.#launch = launch;
     this.#server = parts.server;
   }
 
@@ -102,14 +90,15 @@ export class Lab {
   ): Promise<Lab> {
     const home = join(folder, "home");
     await Deno.mkdir(home, { recursive: true, mode: 0o700 });
-    const server = startServer({ folder, port: 0, bin, site, environment: serverEnvironment });
+    const launch = { folder, bin, site, serverEnvironment };
+    const server = startServer(launch, 0);
     try {
-      const { url } = await waitUntilReady(server);
+      const url = String((await readyLine(server))["url"]);
       const room = site.isReachable
         ? await createRoomHere(url)
-        : await createRoomThere({ folder, bin, site, url });
+        : await createRoomThere(launch, url);
       const identity = await loadIdentity(home);
-      return new Lab({ folder, room, identity, rtc, server, bin, site, serverEnvironment });
+      return new Lab(launch, { room, identity, rtc, server });
     } catch (error) {
       await server.end();
       throw error;
@@ -135,12 +124,7 @@ export class Lab {
   async addWorkers(options: readonly LabWorkerOptions[]): Promise<readonly LabWorker[]> {
     const started = options.map((worker) => this.#start(worker));
     const workers = await Promise.all(started.map(async ({ name, program }) => {
-      const line = await program.line(
-        ({ event }) => event === "ready",
-        "its ready line",
-        STEP_MS_MAX,
-      );
-      const peerId = String(line["peer_id"]);
+      const peerId = String((await readyLine(program))["peer_id"]);
       if (!isPeerId(peerId)) throw new Error(`${name} printed an invalid peer ID: ${peerId}`);
       return { name, peerId, program };
     }));
@@ -207,14 +191,8 @@ export class Lab {
   async restartServer(): Promise<void> {
     const port = Number(new URL(this.room.server).port);
     await this.killServer();
-    this.#server = startServer({
-      folder: this.folder,
-      port,
-      bin: this.#bin,
-      site: this.#site,
-      environment: this.#serverEnvironment,
-    });
-    await waitUntilReady(this.#server);
+    this.#server = startServer(this.#launch, port);
+    await readyLine(this.#server);
   }
 
   /** Stops every process, the server last. */
@@ -232,11 +210,11 @@ export class Lab {
     args: readonly string[],
     env: Readonly<Record<string, string>> = {},
     place: Place = SERVER_PLACE,
-    bin: string | undefined = this.#bin,
+    bin: string | undefined = this.#launch.bin,
   ): Program {
     const program = new Program({
       args,
-      within: this.#site.within(place),
+      within: this.#launch.site.within(place),
       env: { ...this.environment, ...env },
       cwd: this.folder,
       bin,
@@ -267,17 +245,18 @@ interface LaunchContext {
   readonly folder: string;
   readonly bin: string | undefined;
   readonly site: Site;
+  readonly serverEnvironment: Readonly<Record<string, string>>;
 }
 
-function startServer({ folder, port, bin, site, environment }: LaunchContext & {
-  readonly port: number;
-  readonly environment: Readonly<Record<string, string>>;
-}): Program {
+function startServer(
+  { folder, bin, site, serverEnvironment }: LaunchContext,
+  port: number,
+): Program {
   const data = join(folder, "server");
   const address = ["--host", site.serverHost, "--port", String(port)];
   const args = ["signal", "--json", ...address, "--data", data, "--store", "sqlite"];
   const within = site.within(SERVER_PLACE);
-  const env = { ...baseEnvironment(folder), ...environment };
+  const env = { ...baseEnvironment(folder), ...serverEnvironment };
   return new Program({ args, env, cwd: folder, bin, within });
 }
 
@@ -288,7 +267,8 @@ async function createRoomHere(server: string): Promise<RoomAccess> {
 
 /** Creates a room from a process beside the server, which this process cannot reach. */
 async function createRoomThere(
-  { folder, bin, site, url }: LaunchContext & { readonly url: string },
+  { folder, bin, site }: LaunchContext,
+  url: string,
 ): Promise<RoomAccess> {
   const args = ["create-room", "--server", url, "--json"];
   const within = site.within(SERVER_PLACE);
@@ -301,7 +281,6 @@ async function createRoomThere(
   return { server, roomId, token, secret };
 }
 
-async function waitUntilReady(server: Program): Promise<{ url: string }> {
-  const line = await server.line(({ event }) => event === "ready", "its ready line", STEP_MS_MAX);
-  return { url: String(line["url"]) };
+function readyLine(program: Program): Promise<Line> {
+  return program.line(({ event }) => event === "ready", "its ready line", STEP_MS_MAX);
 }
