@@ -56,7 +56,7 @@ export interface ResultSummary extends ResultFindings {
 }
 
 /** One model among a job's results. */
-export interface TrainedModel extends Pick<TrainingRecord, "curve" | "config" | "images"> {
+export interface ResultModel extends Pick<TrainingRecord, "curve" | "config" | "images"> {
   readonly metrics: ModelMetrics[];
   /** The epochs of the models that it has resumed. */
   readonly earlierCurve: TrainingRecord["curve"];
@@ -87,11 +87,11 @@ export async function summarizeResults(
 export async function readTrainedModels(
   results: ResultFiles,
   unread: Unread,
-): Promise<TrainedModel[]> {
+): Promise<ResultModel[]> {
   const isHere = results.readText === undefined;
   const records = await readTrainings(results, unread);
   const all = await readModelQuality(results, unread);
-  const models: TrainedModel[] = [];
+  const models: ResultModel[] = [];
   for (const folder of new Set([...records, ...all].map(({ model }) => model))) {
     const { curve = [], config = "", images = [] } = records.find(({ model }) =>
       model === folder

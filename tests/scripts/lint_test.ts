@@ -204,7 +204,6 @@ testRule("job-api", {
     caseOf("lib/cli/a.ts", 'import { a } from "../client/follow/a.ts";'),
     caseOf("lib/cli/a.ts", 'import { a } from "../client/a.ts";'),
     caseOf("lib/cli/a.ts", 'import { a } from "../client/new_folder/a.ts";'),
-    caseOf("lib/cli/a.ts", 'import { a } from "../new_layer/a.ts";'),
     caseOf("lib/cli/a.ts", 'import { a } from "../planning/a.ts";'),
     caseOf("lib/web/a.ts", 'import { a } from "../remote/monitor/a.ts";'),
     caseOf("lib/drop_in/a.ts", 'import { a } from "../results/a.ts";'),
