@@ -1,14 +1,22 @@
 /** Implements all operations on a job or task, for programs and for every front end. */
 
+import { join } from "node:path";
+import { UsageError } from "../base/usage_error.ts";
+import type { UsualNames } from "../client/local/usual_names.ts";
 import { withPolledProgress } from "../client/view/active_runs.ts";
 import { Failure, stillQueued } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
+import { requireExports } from "../client/view/export_failure.ts";
+import { partialPredictionsIn, StoppedVideo } from "../client/view/partial_results.ts";
 import { summarizeJob } from "../keeper/core/job_summary.ts";
 import { isFinished } from "../keeper/core/task_record.ts";
+import { requireNewFolder } from "../os/folder_occupant.ts";
 import { type EndRequest, jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type TaskState } from "../protocol/job/task.ts";
 import { type JobDescription, parseJobOptions } from "../planning/job_description.ts";
+import { recordedOutcomes } from "../results/provenance.ts";
+import { readWarnings } from "../sleap/labels/result_warnings.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import {
   type JobContext,
@@ -56,7 +64,7 @@ import { type LastDownload, lastDownload } from "../client/tasks/last_download.t
 import type { ListedFlags } from "../client/tasks/listed_flags.ts";
 import { findMissingModels, missingFromDownload } from "../client/tasks/missing_models.ts";
 import { RunPeek } from "../client/tasks/run_peek.ts";
-import type { FollowResult, JobResults } from "../client/view/follow_result.ts";
+import { type FollowResult, type JobResults, resultOf } from "../client/view/follow_result.ts";
 import type { ObservedEvent } from "../client/view/job_event.ts";
 import type { Submission } from "../results/submission_record.ts";
 import type { JobView } from "../client/view/task_view.ts";
@@ -204,6 +212,33 @@ export class Job implements PublicJob {
     }
   }
 
+  /**
+   * Like {@linkcode follow}, but gives the results the names that a local trainer would.
+   *
+   * @param tell Receives a note for each earlier file that was moved aside.
+   * @throws {Failure} Also if the predictions are partial, or an export has failed.
+   */
+  async followAs(
+    names: UsualNames,
+    observer: Observer,
+    tell: (note: string) => void,
+  ): Promise<void> {
+    const { takeUsualNames } = await import("../client/local/usual_names.ts");
+    const result = resultOf(await this.follow(observer));
+    // A script would go on with its usual file, which is missing or old.
+    const partial = partialPredictionsIn(result);
+    if (partial !== undefined) throw new StoppedVideo(partial);
+    const warnings = await readWarnings(result);
+    const outcomes = await recordedOutcomes(result);
+    for (const [name, aside] of await takeUsualNames(result, names)) {
+      tell(
+        `Kept the earlier ${join(result.folder, name)} as ${aside}, ` +
+          "because it was edited or has no provenance record.",
+      );
+    }
+    requireExports(result.folder, warnings, outcomes);
+  }
+
   /** Adds to a failure whether the job exists and is still in the room. Returns the same error. */
   async withJobState(error: unknown): Promise<unknown> {
     const state = await this.recordedState();
@@ -280,10 +315,33 @@ export class Job implements PublicJob {
   }
 
   /**
-   * Returns the job's own results folder, which must be free. Returns `undefined` if its results share
-   * a folder, or an interrupted download may have moved them there.
+   * Checks that the job's results folder is free, after a warning about any stale exports. A refusal
+   * is recorded for the list of jobs.
+   *
+   * @throws {UsageError} If the folder is not empty, even if the room is also unreachable.
+   * @throws {Failure} If the room is unreachable.
    */
-  async ownFolder(output: string | undefined): Promise<string | undefined> {
+  async requireFreeFolder(output: string | undefined, warn: (note: string) => void): Promise<void> {
+    const { store, options: { log } } = this.#room;
+    const edited = await store.tasks.editedResults(this.id);
+    for (const note of edited ? (await resultState(edited, store.predictions)).warnings : []) {
+      warn(note);
+    }
+    try {
+      await this.keep();
+    } finally {
+      const folder = await this.#ownFolder(output);
+      if (folder !== undefined) {
+        await requireNewFolder(folder).catch((error: unknown) => {
+          if (error instanceof UsageError) noteRefusal(store.records, this.id, error.message, log);
+          throw error;
+        });
+      }
+    }
+  }
+
+  /** Returns `undefined` if the results share a folder, or an interrupted download may have moved them there. */
+  async #ownFolder(output: string | undefined): Promise<string | undefined> {
     const target = await this.#room.store.target(this.id, output);
     const keeper = this.#room.isOpen ? (await this.#room.open()).keeper : undefined;
     const { download } = await this.#room.store.tasks.read(this.id, { place: target, keeper });
@@ -292,11 +350,6 @@ export class Job implements PublicJob {
       taskIds(keeper?.tasksOf(this.id) ?? []);
     const isOwn = target.layout === undefined && ids.every((id) => id === this.id);
     return isOwn ? target.outputFolder : undefined;
-  }
-
-  /** Records why the results cannot be saved, for the list of jobs. */
-  recordRefusal(reason: string): void {
-    noteRefusal(this.#room.store.records, this.id, reason, this.#room.options.log);
   }
 
   /**

@@ -6,21 +6,19 @@ import { map, multiple, optional } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import type { JobRow } from "../client/view/job_row.ts";
-import { type JobView, VIEW_STATES } from "../client/view/task_view.ts";
+import { VIEW_STATES } from "../client/view/task_view.ts";
 import { DAY_MS, SECOND_MS } from "../base/time.ts";
 import { resumeBackground } from "../downloader/launch.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 import { durationValue } from "./option/duration_value.ts";
-import { logOptions } from "./option/log_option.ts";
 import { nameValue } from "./option/name_value.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
-import { jsonOption, toggle } from "./terminal/toggle.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { jobJson, jobLines } from "./view/job_table.ts";
 import { openAndRecent, RECENT_JOBS_MAX } from "./view/recent_jobs.ts";
 import { watchJobs } from "./watch/jobs_watch.ts";
@@ -33,8 +31,7 @@ const parser = merge(
       description: message`List the tasks of this job`,
     })),
     watch: toggle("--watch", message`Keep the list up to date until Ctrl-C`),
-    rtc: rtcOption,
-    json: jsonOption,
+    ...reportOptions,
   }),
   object("Filters", {
     mine: toggle("--mine", message`Only your jobs, from any of your computers`),
@@ -52,11 +49,11 @@ const parser = merge(
       description: message`Only jobs queued or started within this time, such as 12h or 7d`,
     })),
     limit: optional(option("--limit", integer({ min: 1, metavar: "N" }), {
-      description: message`Show at most this many jobs (default: all, but on a terminal the open and recent ones)`,
+      description:
+        message`Show at most this many jobs (default: all, but on a terminal the open and recent ones)`,
     })),
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const jobsCommand = defineCommand({
@@ -86,11 +83,9 @@ export const jobsCommand = defineCommand({
       return [...jobLines(shown, now, io), ...footer];
     };
     return await withRoom(flags, io, async (room) => {
-      const complete = async (jobs: JobView[]) =>
-        await room.withFlags(await room.withProgress(jobs));
-      if (flags.watch) return await watchJobs({ json, query, complete, lines }, room, io);
+      if (flags.watch) return await watchJobs({ json, query, lines }, room, io);
       const unread = (reason: string) => io.err(`Skipped one job: ${cleanText(reason)}`);
-      for (const line of lines(await room.rows({ ...query, unread }, complete))) io.out(line);
+      for (const line of lines(await room.rows({ ...query, unread }))) io.out(line);
       return EXIT.ok;
     });
   },

@@ -9,7 +9,6 @@ import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { PublicModel } from "../api/contract.ts";
-import { localRow } from "../api/model_rows.ts";
 import type { Room } from "../api/room.ts";
 import { Failure } from "../base/failure.ts";
 import { count } from "../text/amount.ts";
@@ -17,15 +16,14 @@ import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { ConfigError } from "../settings/setting.ts";
 import { defineCommand } from "./command/command.ts";
-import { openLocalModels, planContext } from "./job/job_planning.ts";
+import { localJobsOf } from "./job/job_option.ts";
+import { planSettings } from "./job/job_planning.ts";
 import { withRoom } from "./job/job_session.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
-import { jsonOption, toggle } from "./terminal/toggle.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { modelJson, modelTableLines } from "./view/model_table.ts";
 
 const parser = merge(
@@ -52,11 +50,9 @@ const parser = merge(
       }),
     ),
     local: toggle("--local", message`List only the project's models, without asking the room`),
-    rtc: rtcOption,
-    json: jsonOption,
+    ...reportOptions,
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 type Flags = InferValue<typeof parser>;
@@ -89,9 +85,7 @@ export const modelsCommand = defineCommand({
 async function list(flags: Flags, io: Io): Promise<void> {
   const { project = ".", json } = flags;
   const models = flags.local
-    ? await openLocalModels(io).then(async (local) =>
-      (await local.list(await local.projectOf(project))).map(localRow)
-    )
+    ? await (await localJobsOf(io)).modelRows(project)
     : await withRoom(flags, io, (room) => askRoom(room, project, io)).catch((error: unknown) => {
       if (!json && (error instanceof Failure || error instanceof ConfigError)) {
         io.err("The room cannot be asked. Add --local to list only this project's models.");
@@ -119,7 +113,7 @@ async function publish(flags: Flags, io: Io): Promise<void> {
       "Give a model and its new name, as in `models publish latest --as flies-v1`.",
     );
   }
-  const settings = await planContext({ ...flags, dryRun: false }, io);
+  const settings = await planSettings(flags, io);
   const model = await withRoom(
     flags,
     io,

@@ -2,21 +2,19 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { multiple, optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { multiple, optional } from "@optique/core/modifiers";
+import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { dropPermissions } from "../os/permissions.ts";
 import { defineCommand } from "./command/command.ts";
-import { logOptions } from "./option/log_option.ts";
-import { roomOptions } from "./option/room_option.ts";
-import { rtcOption } from "./option/rtc_option.ts";
+import { clientOptions, reportOptions } from "./option/client_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import type { RoomActionFlags } from "./room/action_flags.ts";
 import { leave, list, remove, restore, use } from "./room/saved_room_actions.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
-import { jsonOption } from "./terminal/toggle.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 /** Maximum number of names in one command: enough for a full room. */
 const NAMES_MAX = 64;
@@ -49,17 +47,10 @@ const parser = merge(
     output: optional(option("--output", path({ metavar: "FILE" }), {
       description: message`With rotate: save the new invite to this new file`,
     })),
-    yes: withDefault(
-      flag("-y", "--yes", {
-        description: message`With leave or delete: do not ask for confirmation`,
-      }),
-      false,
-    ),
-    rtc: rtcOption,
-    json: jsonOption,
+    yes: toggle(["-y", "--yes"], message`With leave or delete: do not ask for confirmation`),
+    ...reportOptions,
   }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 export const roomCommand = defineCommand({

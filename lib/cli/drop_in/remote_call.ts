@@ -18,18 +18,16 @@ import { trainCall } from "../../drop_in/train_call.ts";
 import type { TrainerCall } from "../../drop_in/trainer_call.ts";
 import { jsonText } from "../../text/terminal_text.ts";
 import { parseJobOptions } from "../../planning/job_description.ts";
-import { planSingle } from "../../planning/job_plan.ts";
 import { UnconfirmedVideos } from "../../planning/unconfirmed_videos.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import { shellWords } from "../../sleap/runner/exported_prediction.ts";
 import { failureReportOf } from "../command/failure_report.ts";
 import { UNATTENDED_REATTACH } from "../job/job_option.ts";
-import { planContext, sendPlanned } from "../job/job_planning.ts";
+import { openPlanner, sendPlanned } from "../job/job_planning.ts";
 import { requireOneWait, submissionOptions } from "../job/job_submission.ts";
 import { withAcceptedVideos } from "../job/video_question.ts";
-import { logOptions } from "../option/log_option.ts";
+import { clientOptions } from "../option/client_option.ts";
 import { mapsOf } from "../option/mount_option.ts";
-import { roomOptions } from "../option/room_option.ts";
 import { prepareUserFiles } from "../setup/user_files.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
@@ -43,8 +41,7 @@ const STOPPED_EARLY = "The training was stopped before it started, so there is n
 const EXIT_PYTHON_ERROR = 1;
 const parser = merge(
   object({ ...submissionOptions, gpus: optional(option("--gpus", integer({ min: 1 }))) }),
-  roomOptions,
-  logOptions,
+  clientOptions,
 );
 
 /** A subcommand of `sleap-nn`, or a program that has none, with its arguments. */
@@ -80,11 +77,11 @@ export async function runInRoom(line: CalledLine, io: Io): Promise<number> {
     for (const warning of call.warnings ?? []) trainer.io.err(warning);
     requireOneWait(flags);
     // The drop-in prints the trainer's whole output, so it is never quiet.
-    const context = await planContext(flags, trainer.io, true);
+    const planner = await openPlanner(flags, trainer.io, true);
     const send = async (accepted: readonly PathMap[]) => {
       const maps = [...mapsOf(flags.maps), ...accepted];
-      await using plan = await planSingle(parseJobOptions({ ...flags, maps }), context, {
-        prepare: () => call.prepare(maps, context.maps),
+      await using plan = await planner.single(parseJobOptions({ ...flags, maps }), {
+        prepare: () => call.prepare(maps, planner.context.maps),
         place: call.place,
       });
       const submit = (prepared: PreparedPlan, room: Room) =>

@@ -4,19 +4,19 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
-import { jobsFolderIn } from "../../client/jobs_folder.ts";
-import type { LocalJobs } from "../../client/local_jobs.ts";
+import type { LocalJobs } from "../../api/local_jobs.ts";
 import type { JobView } from "../../client/view/task_view.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { firstOccupant } from "../../os/folder_occupant.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { secondsValue } from "../option/duration_value.ts";
 import { nameValue } from "../option/name_value.ts";
 import { roomLayer } from "../option/room_option.ts";
+import type { LinkFlags } from "../setup/link_setting.ts";
 import type { Io } from "../terminal/io.ts";
-import { type JobSessionFlags, withRoom } from "./job_session.ts";
+import { withRoom } from "./job_session.ts";
 
 /** Default time to keep reconnecting to a lost worker. */
 export const REATTACH_MS = 10 * SECOND_MS;
@@ -60,28 +60,28 @@ export const outputOption = optional(
  * @throws {Failure} If the room has to be queried and is unreachable.
  */
 export async function resolveJobId(
-  flags: JobSessionFlags & { readonly job: string | undefined },
+  flags: LinkFlags & { readonly job: string | undefined },
   io: Io,
 ): Promise<JobId> {
-  return await (await localJobsOf(io)).find(flags.job, io.err, () => listRoomJobs(flags, io));
+  return await (await localJobsOf(io)).find(flags.job, () => listRoomJobs(flags, io));
 }
 
 /** Like {@linkcode resolveJobId} for several names. A job that is named twice is returned once. */
 export async function resolveJobIds(
-  flags: JobSessionFlags & { readonly jobs: readonly string[] },
+  flags: LinkFlags & { readonly jobs: readonly string[] },
   io: Io,
 ): Promise<JobId[]> {
   const local = await localJobsOf(io);
   const ids: JobId[] = [];
   let listing: ReturnType<typeof listRoomJobs> | undefined;
   for (const text of flags.jobs) {
-    ids.push(await local.find(text, io.err, () => listing ??= listRoomJobs(flags, io)));
+    ids.push(await local.find(text, () => listing ??= listRoomJobs(flags, io)));
   }
   return [...new Map(ids.map((id) => [jobOfRunId(id), id])).values()];
 }
 
 /** Returns `undefined` if this computer is in no room. */
-async function listRoomJobs(flags: JobSessionFlags, io: Io): Promise<JobView[] | undefined> {
+async function listRoomJobs(flags: LinkFlags, io: Io): Promise<JobView[] | undefined> {
   const { loadConfig } = await import("../../settings/config.ts");
   const { roomSetting } = await import("../../settings/room_access.ts");
   const config = await loadConfig(await roomLayer(flags, io), io.env);
@@ -95,11 +95,11 @@ async function listRoomJobs(flags: JobSessionFlags, io: Io): Promise<JobView[] |
  * @throws {UsageError} Also if this computer has submitted none of that study's jobs.
  */
 export async function resolveStudyJobId(
-  flags: JobSessionFlags & { readonly job: string | undefined },
+  flags: LinkFlags & { readonly job: string | undefined },
   io: Io,
 ): Promise<JobId> {
   if (flags.job !== undefined) return await resolveJobId(flags, io);
-  const { home, job } = await (await localJobsOf(io)).lastJob(Deno.cwd(), "any", io.err);
+  const { home, job } = await (await localJobsOf(io)).lastJob(Deno.cwd(), "any");
   if (job !== undefined || home === undefined) return job ?? await resolveJobId(flags, io);
   throw new UsageError(
     `This computer has submitted no job of the study in ${home}. Name a job from \`sleap-rtc jobs\`.`,
@@ -107,35 +107,11 @@ export async function resolveStudyJobId(
 }
 
 export async function localJobsOf(io: Io): Promise<LocalJobs> {
-  const { installationFolder } = await import("../../settings/config.ts");
-  const { LocalJobs } = await import("../../client/local_jobs.ts");
-  return new LocalJobs(jobsFolderIn(installationFolder(io.env)));
+  const { installationFolder, jobsFolderIn } = await import("../../settings/setting.ts");
+  const { LocalJobs } = await import("../../api/local_jobs.ts");
+  return new LocalJobs(jobsFolderIn(installationFolder(io.env)), (note) => io.err(cleanText(note)));
 }
 
 export function reattachMsOf({ reattach }: { readonly reattach: number }): number {
   return reattach * SECOND_MS;
-}
-
-/**
- * Ensures that files of an earlier run cannot be mistaken for this run's results.
- *
- * @throws {UsageError} If `folder` is a file or is not empty.
- */
-export async function requireNewFolder(folder: string): Promise<void> {
-  try {
-    const name = await firstOccupant(folder);
-    if (name !== undefined) {
-      throw new UsageError(
-        `The results folder ${folder} is not empty (it contains ${name}). ` +
-          "Choose a new or empty folder with --output.",
-      );
-    }
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return;
-    if (!(error instanceof Deno.errors.NotADirectory)) throw error;
-    throw new UsageError(
-      `${folder} is a file, not a folder. Choose a new or empty folder with --output.`,
-      { cause: error },
-    );
-  }
 }

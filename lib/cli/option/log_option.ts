@@ -2,21 +2,19 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import type { Log, LogLevel } from "../../base/log.ts";
 import { journalPrefix } from "../../os/journal.ts";
 import type { Notice } from "../../os/logging.ts";
 import { cleanText, escapeHarmful, paint, type Style } from "../../text/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
+import { toggle } from "../terminal/toggle.ts";
 import { wordValue } from "./typed_value.ts";
 
 /** `--verbose` and `--log-level`. */
 export const logOptions = object("Logging", {
-  verbose: withDefault(
-    flag("-v", "--verbose", { description: message`Show detailed output and debug logs` }),
-    false,
-  ),
+  verbose: toggle(["-v", "--verbose"], message`Show detailed output and debug logs`),
   logLevel: optional(
     option("--log-level", wordValue(["debug", "info", "warning", "error"], { metavar: "LEVEL" }), {
       description: message`Minimum level to log`,
@@ -40,7 +38,7 @@ const STYLES: Readonly<Record<LogLevel, Style>> = {
 
 /**
  * Starts logging to standard error. Unless `SLEAP_RTC_LOG` chooses, a redirected log is JSON, but
- * a command's occasional warnings have the form of its other output. The caller must call `stop`.
+ * a command's occasional warnings have the form of its other output.
  */
 export async function openLog(
   flags: {
@@ -50,7 +48,7 @@ export async function openLog(
   },
   io: Io,
   defaultLevel: LogLevel,
-): Promise<{ readonly log: Log; stop(): void }> {
+): Promise<Log & Disposable> {
   const { jsonLine, startLogging } = await import("../../os/logging.ts");
   const wanted = io.env("SLEAP_RTC_LOG");
   const isLevelChosen = flags.verbose || flags.logLevel !== undefined;
@@ -63,11 +61,11 @@ export async function openLog(
       (isJson ? escapeHarmful(jsonLine(notice)) : prettyLogLine(notice, io.isColored)),
     write: io.err,
   });
-  if (isJson || isLevelChosen) return { log, stop };
-  const write: Log["write"] = (level, text, { event, ...fields } = {}) => {
+  const writeNotable: Log["write"] = (level, text, { event, ...fields } = {}) => {
     if (!ROUTINE_EVENTS.has(event)) log.write(level, text, fields);
   };
-  return { log: { write }, stop };
+  const writeAll: Log["write"] = (...entry) => log.write(...entry);
+  return { write: isJson || isLevelChosen ? writeAll : writeNotable, [Symbol.dispose]: stop };
 }
 
 /** Formats a log entry as its time, level, message and fields. */
