@@ -121,3 +121,8 @@ export function causeChain(error: unknown): string {
   }
   return parts.join("; caused by ");
 }
+
+/** Returns whether an error only says that the room is out of reach, and nothing about a job. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof Failure && ["server_unreachable", "room_full"].includes(error.kind);
+}

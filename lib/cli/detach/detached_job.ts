@@ -45,7 +45,7 @@ export async function detachJob(
     end = batch?.end ?? { type: "videos", jobId, videos };
   } catch (error) {
     const state = isNew && !screens.isBatch ? await job.recordedState() : undefined;
-    if (state === undefined) screens.printError(error, io);
+    if (state === undefined || state === "failed") screens.printError(error, io);
     else reportIncompleteDetach(job.id, state, flags, io);
     throw error;
   }

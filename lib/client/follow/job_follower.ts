@@ -170,7 +170,8 @@ export class JobFollower implements AsyncDisposable {
   #advance(entry: Entry): void {
     const { task: { id }, follower } = entry;
     const task = this.#context.keeper.scheduler.get(id);
-    if (task === undefined || this.#working.has(entry)) return;
+    // A run that is being started here is followed afterwards, on the same link.
+    if (task === undefined || task.isReserved || this.#working.has(entry)) return;
     // Running trainings are exempt from the limit: each has a progress row, and a job has few.
     const isExempt = kindTraits(task.info.kind).trains && taskState(task) === "running";
     if (this.#working.size >= FOLLOWED_MAX && !isExempt) return;
@@ -194,8 +195,8 @@ export class JobFollower implements AsyncDisposable {
   #endTrial({ path }: LinkedEvent): void {
     const { keeper, options } = this.#context;
     const trial = this.#trial;
-    if (typeof trial === "string") return;
     this.#trial = "over";
+    if (typeof trial === "string") return;
     const tookMs = msBetween(trial.startedAt, systemClock.now());
     if (path !== "machine") lineOf(options.identity).noteDial(tookMs);
     keeper.wake();

@@ -69,7 +69,7 @@ export async function submitAndFollow(
       const { keeper } = parts.context;
       using listeners = new DisposableStack();
       let isSubmitted = false;
-      const submitting = submitter.run({ ...parts, follows: true }).then(() => {
+      const submitting = submitter.run(parts).then(() => {
         isSubmitted = true;
         if (plan.videos !== undefined && keeper.tasksOf(jobId).length > 0) {
           const report = () => watch({ event: { type: "stored", jobId } });
@@ -111,7 +111,7 @@ export async function submitAndDetach(
     observer,
     hasStarted,
     async ({ delivery }, parts) => {
-      await submitter.run({ ...parts, follows: false });
+      await submitter.run(parts);
       const jobIds = taskIds.map(parentJobId);
       return {
         jobId: jobIds.includes(jobId) ? jobId : jobIds[0],
@@ -152,7 +152,7 @@ async function withFollowing<T>(
   connection: RoomConnection,
   options: FollowOptions,
   hasStarted: (keeper: LocalKeeper) => boolean,
-  work: (following: Following, parts: Omit<SubmitParts, "follows">) => Promise<T>,
+  work: (following: Following, parts: SubmitParts) => Promise<T>,
 ): Promise<T> {
   const { jobId, plan } = submitter;
   const { videos } = plan;

@@ -7,7 +7,7 @@
 import { dirname, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
-import type { JobId } from "../../base/id.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
 import type { NoteListener } from "../../base/note.ts";
 import { withEarlyBytes } from "../../remote/run/early_upload.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../remote/run/event.ts";
@@ -29,7 +29,7 @@ import { keepersOf } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
 import { newJobId } from "../../os/random_ids.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
-import { parentJobId, taskIdIn, type TaskRecord } from "../../protocol/job/task.ts";
+import { parentJobId, taskIdIn } from "../../protocol/job/task.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { withAbsolutePaths } from "../../planning/job_description.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
@@ -49,6 +49,7 @@ import { type PreparedPlan, requestOfInput } from "./prepared_plan.ts";
 import { replacementFields } from "./replacement_plan.ts";
 import {
   findWorkers,
+  type HeadStart,
   requireEligible,
   startOrQueue,
   uploadWhileHashing,
@@ -75,8 +76,6 @@ interface ChosenWorkers {
 export interface SubmitParts {
   readonly context: JobContext;
   readonly delivery: Delivery;
-  /** Whether a task that starts at once is followed on the link that starts it. */
-  readonly follows: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -96,7 +95,7 @@ export class JobSubmitter {
   #header: SubmissionHeader | undefined;
   #workers: ChosenWorkers | undefined;
   #ahead: InputReading | undefined;
-  #earlyBytes = 0;
+  #headStart: HeadStart | undefined;
 
   constructor(plan: PreparedPlan, { isWatched = false } = {}) {
     this.#isWatched = isWatched;
@@ -124,7 +123,8 @@ export class JobSubmitter {
   /** Reports the bytes that were sent while the input was hashed as part of its upload. */
   countEarlyBytes(given: ObservedEvent): ObservedEvent {
     const { task, event } = given;
-    return !task && isProgress(event) ? { event: withEarlyBytes(event, this.#earlyBytes) } : given;
+    const bytes = this.#headStart?.bytes ?? 0;
+    return !task && isProgress(event) ? { event: withEarlyBytes(event, bytes) } : given;
   }
 
   /**
@@ -249,7 +249,7 @@ export class JobSubmitter {
     const { workers } = context.keeper.list;
     const parts = description && await splitJob(description, request, { workers, candidates });
     const unsigned = { id, request, candidates: parts === undefined ? candidates : [], signal };
-    this.#earlyBytes = await uploadWhileHashing(reading, context, unsigned);
+    this.#headStart = await uploadWhileHashing(reading, context, unsigned);
     const inputs = await reading.manifest;
     const tasks = parts === undefined
       ? [await signTask(request, inputs, { id, name: packagePlace(request), count: 1 }, context)]
@@ -264,31 +264,26 @@ export class JobSubmitter {
 
   /** A job of one task starts on a free worker if it can. All other tasks go to a keeper. */
   async #place(input: number, tasks: readonly SignedTask[], parts: SubmitParts): Promise<void> {
-    const { context, delivery, follows, signal } = parts;
+    const { context, delivery, signal } = parts;
     const { keeper, store } = context;
     const [first] = tasks;
     if (first === undefined) return;
     const { request } = first;
     const entries = tasks.map(({ entry }) => entry);
-    const add = (record?: Partial<TaskRecord>) => {
+    const add = (reserved?: PeerId) => {
       for (const { entry, copy } of tasks) {
         store.addTask(this.#headerFor(request, context), entry);
-        keeper.add(copy, record);
+        keeper.add(copy, reserved);
         this.taskIds.push(entry.id);
         this.#numbers++;
       }
     };
     try {
       if (first.entry.id === this.jobId) {
-        const follower = delivery.add(input, entries);
-        const follow = follows ? follower?.follow : undefined;
-        const watch = follower?.watch ?? (() => {});
-        return await startOrQueue(first, this.#workers?.free ?? [], context, {
-          add,
-          follow,
-          watch,
-          signal,
-        });
+        const watch = delivery.add(input, entries)?.watch ?? (() => {});
+        const free = this.#workers?.free ?? [];
+        const earlyWorker = this.#headStart?.worker;
+        return await startOrQueue(first, free, context, { add, earlyWorker, watch, signal });
       }
       const isChecked = this.#header !== undefined && !request.original?.videos?.length;
       for (const { copy } of isChecked ? [] : distinctTasks(tasks)) {

@@ -30,6 +30,7 @@ export class TaskEntry implements KeptTask {
   accepted: Task["accepted"];
   inputs: InputState = { name: "absent" };
   wasAway = false;
+  isReserved = false;
   /** Whether a worker has sent its record since the room came into view. */
   isHeardOf: boolean;
   knownBy: Map<PeerId, boolean> | undefined;

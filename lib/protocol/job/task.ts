@@ -15,6 +15,8 @@ export const TASKS_MAX = 10_000;
 export const HOLDERS_MAX = 32;
 /** Runs in one record. Both sides of a partition may use the same run number. */
 export const RECORDED_RUNS_MAX = 2 * RUNS_MAX;
+/** Characters of a reason in a record. */
+export const RECORDED_REASON_MAX = 1_000;
 
 /**
  * Returns the ID of a batch's task, counted from 1. The only task of other jobs has the job's ID.
@@ -47,7 +49,7 @@ export function compareTaskIds(one: JobId, other: JobId): number {
 export type TaskState = "queued" | "running" | "succeeded" | "failed" | "cancelled";
 
 const timeSchema = z.number().min(0).max(8e15);
-const reasonSchema = z.string().max(1_000);
+const reasonSchema = z.string().max(RECORDED_REASON_MAX);
 
 /** The facts about a task that never change. They contain no secret. */
 export const taskInfoSchema = taskTermsSchema.extend({

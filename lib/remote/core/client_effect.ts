@@ -52,9 +52,7 @@ export type ClientJobEnd =
   | { readonly type: "suitable"; readonly answer: JobSuitableAnswer }
   /** The worker is unreachable or refused, and has not started the job. Another may be tried. */
   | { readonly type: "rejected"; readonly cause: JobRefusedAnswer | Failure }
-  /** The job may have started on the worker. Trying another one could run it twice. */
-  | { readonly type: "unsure"; readonly cause: JobRefusedAnswer | Failure }
-  /** The job failed, or the client aborted. */
+  /** The job or the link failed, or the client aborted. The job may have started. */
   | { readonly type: "failed"; readonly reason: unknown };
 
 /** An action for the driver. */

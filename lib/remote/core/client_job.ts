@@ -13,6 +13,7 @@
  *    successful reply resets that period. Before the first one, there is no retry.
  * 6. A client that aborts while `job_start` is outstanding first waits for the reply.
  * 7. Every deadline has a timer. Timers are never cancelled, and stale ones are ignored.
+ * 8. It ends an attempt, and never a job. The task's record says what became of the run.
  */
 
 import { Failure } from "../../base/failure.ts";
@@ -229,6 +230,9 @@ export class ClientJob {
       case "job_stop":
         // A keeper records a run, and so tells its followers, just before it starts it.
         if (this.#options.aim.type === "follow" && refusal.is_early) {
+          // The lease may be left from this session's own lost start, and each question renews it.
+          // The worker ignores the release of another session's lease.
+          this.#send({ type: "job_release", job_id: this.#options.jobId });
           return this.#wait({ name: "early", until: addMs(now, EARLY_FOLLOW_MS) });
         }
         if (this.#stage !== "starting") {
@@ -322,7 +326,6 @@ export class ClientJob {
     const isElsewhere = this.#stage === "new" || this.#stage === "reserved";
     const isLost = cause instanceof Failure && cause.kind === "job_failed";
     if (isElsewhere && !isLost) return this.#end({ type: "rejected", cause });
-    if (this.#stage === "starting") return this.#end({ type: "unsure", cause });
     this.#end({ type: "failed", reason: cause });
   }
 

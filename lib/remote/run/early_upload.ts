@@ -69,12 +69,18 @@ export async function uploadEarly(worker: PeerId, given: EarlyUploadOptions): Pr
       own.end(new Error("The file has been hashed"));
       stopped.resolve();
     }
-    if (file.sha256 === undefined) return link.close("The inputs cannot be read");
+    if (file.sha256 === undefined) return abandon("The inputs cannot be read");
     const digest = { type: "transfer_digest", ...transfer, sha256: file.sha256 } as const;
     await Promise.all([link.ask(digest, "transfer_done", DRAIN_MS), own.closed]);
   }
 
-  const close = () => link?.close("The job was interrupted");
+  /** A link that only closes looks like a dropout, after which the worker keeps the data. */
+  function abandon(reason: string): void {
+    link?.say({ type: "transfer_failed", ...transfer, reason });
+    link?.close(reason);
+  }
+
+  const close = () => abandon("The job was interrupted");
   options.signal.addEventListener("abort", close, { once: true });
   const dialling = new AbortController();
   reading.until(() => false).then(() => pause(graceMs, dialling.signal)).then(() =>

@@ -17,7 +17,6 @@ import type { ClientJobInput } from "../core/client_input.ts";
 import { ClientJob } from "../core/client_job.ts";
 import type { JobOperation } from "../core/job_operation.ts";
 import type { JobState } from "../core/job_state.ts";
-import { runRefusalBy } from "./run_refusal.ts";
 import type { ResultFolder, SavedResults } from "../../results/result_folder.ts";
 import { type SentInputs, WorkerSession, type WorkerSessionParts } from "./worker_session.ts";
 
@@ -75,8 +74,6 @@ export async function driveJob(worker: PeerId, job: DrivenJob): Promise<DrivenEn
   switch (end.type) {
     case "failed":
       throw end.reason;
-    case "unsure":
-      throw unconfirmedStartFailure(job.jobId, runRefusalBy(worker, end.cause).failure);
     case "done":
       return { type: "done", brought: driver.brought };
     case "suitable":
@@ -90,12 +87,6 @@ export async function driveJob(worker: PeerId, job: DrivenJob): Promise<DrivenEn
 /** Returns the results of an operation that must have downloaded them. */
 export function downloadedResults(end: DrivenEnd): DownloadedResults {
   return needed(end.type === "done" ? end.brought : undefined, "results");
-}
-
-/** Returns the failure for an unconfirmed start. Retrying elsewhere could run the job twice. */
-function unconfirmedStartFailure(jobId: JobId, cause: Failure): Failure {
-  const message = `${cause.message}. The job may have started. To check: sleap-rtc follow ${jobId}`;
-  return new Failure("worker_lost", message, { cause });
 }
 
 class JobDriver {

@@ -73,11 +73,11 @@ export class ClientSessions {
   readonly #sessions = new Map<LinkId, ClientSession>();
   /** Each client's newest session. */
   readonly #newest = new Map<PeerId, ClientSession>();
-  readonly #early: EarlyUploads;
+  readonly early: EarlyUploads;
 
   constructor(options: ClientSessionsOptions) {
     this.#options = options;
-    this.#early = new EarlyUploads(options);
+    this.early = new EarlyUploads({ ...options, locks: this.locks });
   }
 
   begin(client: PeerId, link: PeerLink): void {
@@ -126,13 +126,14 @@ export class ClientSessions {
     const session = this.#newest.get(client);
     if (session === undefined) return;
     if (message.type === "transfer_digest") {
-      return this.#early.identify(session.link, message.sha256);
+      return this.early.identify(session.link, message.sha256);
     }
+    if (message.type === "transfer_failed") return this.early.identify(session.link, undefined);
     if (message.type !== "transfer_offer") return this.hear(client, message);
     session.inputs?.receiver.end(new Error("The client restarted the upload"));
     session.inputs = {
       jobId: message.job_id,
-      receiver: this.#early.receive(session.link, message),
+      receiver: this.early.receive(client, session.link, message),
     };
   }
 
@@ -221,7 +222,7 @@ export class ClientSessions {
   /** Aborts every transfer. */
   end(reason: string): void {
     for (const session of this.#sessions.values()) endSession(session, reason);
-    this.#early.stop();
+    this.early.stop();
   }
 }
 

@@ -20,6 +20,7 @@ import { BackgroundTasks } from "../../os/background_tasks.ts";
 import type { ResourceLocks } from "../../os/resource_locks.ts";
 import { SPARE_BYTES } from "../../os/disk_space.ts";
 import { pause } from "../../os/pause.ts";
+import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import { runIdOf } from "../../protocol/job/run.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";
@@ -258,6 +259,7 @@ export class JobService {
 
   /** Handles a client's message. */
   onMessage(client: PeerId, message: JobMessage | TransferMessage): void {
+    if (message.type === "job_reserve") this.resumeEarlyUpload(client, message);
     if (message.type === "job_reserve" || message.type === "job_inquire") {
       const request = this.#examination.withChosenTrainer(message);
       const conditions = this.#examination.conditionsFor(client, request);
@@ -269,6 +271,11 @@ export class JobService {
     this.#push({ type: "client_said", client, message });
     const isUnderway = "purpose" in message && message.type !== "transfer_offer";
     if (isUnderway) this.#sessions.hear(client, message);
+  }
+
+  /** Lets a job's transfer continue the upload that began before the job was signed. */
+  resumeEarlyUpload(client: PeerId, job: { job_id: JobId; inputs: Manifest }): void {
+    this.#sessions.early.resume(client, job.job_id, job.inputs);
   }
 
   /** Passes file data from a client to its upload, and renews its leases. */

@@ -331,7 +331,7 @@ Deno.test("follower: after a second loss of one worker, the room again has time 
 
 Deno.test("follower: a worker that reports a lost run gets time to be ready, however it is listed", () => {
   for (const online of [[], [{ ...A, status: "draining" } as const], [A]]) {
-    const scheduler = schedulerWith([task({ runs: [run(1, "lost")] })], online);
+    const scheduler = schedulerWith([task({ runs: [run(1)] })], [A]);
     const follower = new TaskFollower(
       INFO.id,
       { scheduler, view: CONFIRMING_VIEW, mayRestart: () => true, canRun: () => false },
@@ -343,7 +343,10 @@ Deno.test("follower: a worker that reports a lost run gets time to be ready, how
     };
     const error = new Failure("job_failed", "The run was lost");
     const last = { key: runKey(run(1)), status: "lost" } as const;
-    step({ type: "starting", source: { run: run(1), worker: A.peer_id } }, 0);
+    step({ type: "due" }, 0);
+    const record = { runs: [run(1, "lost")] };
+    scheduler.step({ type: "record_update", id: INFO.id, record }, instant(0), 0);
+    scheduler.step({ type: "room", workers: online }, instant(0), 0);
     step({ type: "failed", error, isRefused: false, last, hasModel: false }, 0);
     const states = [SECOND_MS, MINUTE_MS].map((ms) => step({ type: "due" }, ms));
     assert.deepEqual(states, ["waiting", "ended"]);

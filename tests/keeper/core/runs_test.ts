@@ -44,3 +44,17 @@ Deno.test("runs: a batch queues under its owner's name, and says how many tasks 
   const { owner, backlog } = scheduler.needsOf(task({}, { id: taskIdIn(INFO.id, 1) }));
   assert.deepEqual([owner, backlog], [INFO.owner, 2]);
 });
+
+Deno.test("runs: a laptop leaves a reserved task alone, and then resumes its upload at that worker", () => {
+  const workers = [keeper("a"), keeper("b")];
+  for (const { peer_id: worker } of workers) {
+    const bench = new SchedulerBench(undefined, [], workers);
+    const reserved = task({ offered_to: [worker] });
+    bench.step({ type: "task", task: reserved, hasInputs: true, isNew: true, isReserved: true });
+    bench.wait(60_000);
+    assert.deepEqual(bench.effects.filter(({ type }) => type === "begin"), []);
+    bench.step({ type: "unreserved", id: INFO.id });
+    const offers = bench.begun("replicate").map(({ operation }) => operation);
+    assert.deepEqual(offers, [{ type: "replicate", task: INFO.id, to: worker }]);
+  }
+});

@@ -113,6 +113,7 @@ const STEPS: readonly (readonly [string, JobOperation, readonly Happening[], Hap
 
     ["a job is followed", FOLLOW, ASKED, "following", "settled"],
     ["the followed job is about to start", FOLLOW, [...ASKED, "not started"], "time", "job_follow"],
+    ["this session may have left a lease", FOLLOW, ASKED, "not started", "job_release"],
     ["an event of an earlier subscription precedes the answer", FOLLOW, ASKED, "learns", ""],
     [
       "the job to cancel has not started",
@@ -179,9 +180,9 @@ for (const [answer, expected] of ANSWERS) {
 }
 
 Deno.test("client job: a job that may have started is not offered to another worker", () => {
-  equal(sceneAfter(RUN, STARTING).after("lost"), "job_release, close, unsure: worker_lost");
+  equal(sceneAfter(RUN, STARTING).after("lost"), "job_release, close, failed: worker_lost");
   const there = [...LOST_START, "linked", "unsuitable"] as const;
-  match(sceneAfter(RUN, there, REATTACH_MS).after("busy"), /unsure: busy$/);
+  match(sceneAfter(RUN, there, REATTACH_MS).after("busy"), /failed: busy$/);
   const unknown = [...LOST_START, "linked", "unknown_job"] as const;
   match(sceneAfter(RUN, unknown, REATTACH_MS).after("busy"), /rejected: busy$/);
 });

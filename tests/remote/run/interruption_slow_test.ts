@@ -1,9 +1,10 @@
 /** Tests submissions that are interrupted by the user, a lost link, or the worker's exit. */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, fail, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
+import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
 import { BLOCK_BYTES } from "../../../lib/files/core/block.ts";
 import { WINDOW_BYTES } from "../../../lib/files/core/credit_window.ts";
@@ -13,8 +14,10 @@ import { until } from "../../support/condition.ts";
 import {
   asStranger,
   attachOptionsOf,
+  endJob,
   fetchResults,
   followJob,
+  type LabRequest,
   recordsOf,
   submit,
 } from "./job_lab.ts";
@@ -80,15 +83,17 @@ for (
 }
 
 test(
-  "a start whose answer is lost is not retried on another worker",
+  "a start that is lost for good ends as a lost run, and frees its slot",
   WRITES,
   async (scene) => {
     const { signaling, worker, request } = scene;
     worker.onStart = () => worker.cutOff();
     const error = await endOf(submit(signaling, request));
     ok(error instanceof Failure, String(error));
-    equal(error.kind, "worker_lost");
-    match(error.message, /may have started\. To check: sleap-rtc follow job-/);
+    equal(error.kind, "job_failed");
+    match(error.message, /its worker no longer has it/);
+    deepEqual(await recordedStates(request), ["failed"]);
+    deepEqual(worker.statuses, ["reserved", "available"]);
   },
 );
 
@@ -107,12 +112,14 @@ test(
     };
     const error = await endOf(submit(signaling, { ...request, reattachMs: 30_000 }));
     ok(error instanceof Failure, String(error));
-    match(error.message, /may have started\. To check: sleap-rtc follow job-/);
+    match(error.message, /The worker cannot read the job/);
+    deepEqual(await recordedStates(request), ["running"]);
+    deepEqual(worker.statuses, ["reserved", "busy"]);
   },
 );
 
 test(
-  "an abort during the start request still records that the job started",
+  "an abort during the start request withdraws the job, although it has started",
   WAITS,
   async (scene) => {
     const { signaling, worker, request } = scene;
@@ -121,16 +128,10 @@ test(
       controller.abort("SIGINT");
       setTimeout(hear, 50);
     };
-    let jobId: JobId | undefined;
-    const watch = (event: SubmissionEvent) => {
-      if (event.type === "started") jobId = event.jobId;
-    };
-    equal(
-      await endOf(submit(signaling, { ...request, signal: controller.signal, watch })),
-      "SIGINT",
-    );
-    ok(jobId !== undefined);
-    equal(recordsOf(request).notesOn(jobId).run?.standing, "running");
+    equal(await endOf(submit(signaling, { ...request, signal: controller.signal })), "SIGINT");
+    deepEqual(await recordedStates(request), ["cancelled"]);
+    await until("the start", () => worker.statuses.includes("busy"));
+    await until("a free worker", () => worker.status === "available");
   },
 );
 
@@ -228,3 +229,62 @@ test(
     deepEqual(await Deno.readFile(arrived), frames);
   },
 );
+
+/** Returns the state of each job that the laptop has recorded. */
+async function recordedStates(request: LabRequest): Promise<string[]> {
+  const store = new LocalStore(recordsOf(request).folder);
+  const jobs = await store.submissions(fail);
+  return await Promise.all(jobs.map(async ({ job_id }) => (await store.tasks.read(job_id)).state));
+}
+
+test("a job is recorded before its upload, which outlasts the retries", WRITES, async (scene) => {
+  const { signaling, worker, request } = scene;
+  const frames = noise(2 * BLOCK_BYTES + WINDOW_BYTES + 9);
+  await Deno.writeFile(request.packagePath, frames);
+  const wanted: number[] = [];
+  let wasRecorded: boolean | undefined;
+  let isCut = false;
+  const watch = (event: SubmissionEvent) => {
+    if (event.type === "leased") {
+      wasRecorded ??= new LocalStore(recordsOf(request).folder).hasSubmission(event.jobId);
+    }
+    if (event.type !== "uploaded") return;
+    wanted.push(event.bytesMax);
+    if (isCut || event.bytes <= 1.5 * BLOCK_BYTES) return;
+    isCut = true;
+    worker.cutOff();
+  };
+  await submit(signaling, { ...request, watch, mayWait: true });
+  equal(wasRecorded, true);
+  ok(Number(wanted.at(-1)) <= frames.length - BLOCK_BYTES, `${wanted.at(-1)} bytes again`);
+  deepEqual(await recordedStates(request), ["succeeded"]);
+});
+
+test("an upload that ends for good leaves no job that could still run", WRITES, async (scene) => {
+  const { signaling, worker, request } = scene;
+  const interrupt = new AbortController();
+  const at = (act: () => void) => ({ type }: SubmissionEvent) => type === "leased" && act();
+  const watch = at(() => interrupt.abort("SIGINT"));
+  const interrupted = { ...request, mayWait: true, signal: interrupt.signal, watch };
+  equal(await endOf(submit(signaling, interrupted)), "SIGINT");
+  await until("a free worker", () => worker.status === "available");
+  const error = await endOf(submit(signaling, { ...request, watch: at(() => worker.cutOff()) }));
+  ok(error instanceof Failure, String(error));
+  equal(error.kind, "worker_lost");
+  deepEqual(await recordedStates(request), ["failed", "cancelled"]);
+});
+
+test("another command can cancel a job during its upload", WRITES, async (scene) => {
+  const { signaling, worker, request } = scene;
+  const identity = temporaryIdentity();
+  const leased = Promise.withResolvers<JobId>();
+  const watch = (event: SubmissionEvent) => event.type === "leased" && leased.resolve(event.jobId);
+  worker.takesData = false;
+  const ended = endOf(submit(signaling, { ...request, identity, watch, mayWait: true }));
+  await endJob(await leased.promise, "cancel", attachOptionsOf(signaling, request, identity));
+  const error = await ended;
+  ok(error instanceof Failure, String(error));
+  equal(error.kind, "job_cancelled");
+  await until("a free worker", () => worker.status === "available");
+  ok(!worker.statuses.includes("busy"));
+});

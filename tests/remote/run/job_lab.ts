@@ -40,6 +40,8 @@ export class InProcessWorker {
   readonly #failover: FailoverService;
   /** Intercepts `job_start`. Calling `hear` delivers the message to the job service. */
   onStart: ((hear: () => void) => void) | undefined;
+  /** Unset to drop the bytes of uploads, which then never end. */
+  takesData = true;
   readonly #links = new Set<PeerLink>();
   #registered = false;
   #left: Promise<void> | undefined;
@@ -118,6 +120,7 @@ export class InProcessWorker {
           else hear();
         },
         clientSent: (client, index, offset, bytes) => {
+          if (!this.takesData) return;
           const isCopy = failover.keeper.intake.data(client, index, offset, bytes);
           if (!isCopy) this.jobService.data(client, index, offset, bytes);
         },

@@ -112,13 +112,31 @@ test("blocks of other content never reach a trainer", COPIES, async (lab) => {
   deepEqual(await parts(lab), []);
 });
 
-test("a client that leaves before the digest leaves nothing behind", COPIES, async (lab) => {
+test("a client that gives up before the digest leaves nothing behind", COPIES, async (lab) => {
   const client = await lab.client();
   await sendEarly(lab, client, { blocks: 1 });
   await eventually("a part", async () => (await parts(lab)).length > 0 || undefined);
-  client.end.link.close("Ctrl-C");
+  client.end.say({ type: "transfer_failed", job_id: ONE, purpose: "early", reason: "Ctrl-C" });
   await eventually("no part", async () => (await parts(lab)).length === 0 || undefined);
 });
+
+for (const [when, isNoticed] of [["after", true], ["before", false]] as const) {
+  test(
+    `a job resumes its early blocks ${when} the worker notices a dropout`,
+    COPIES,
+    async (lab) => {
+      const client = await lab.client();
+      await sendEarly(lab, client, { blocks: 2 });
+      await eventually("two blocks", async () => {
+        const name = (await parts(lab)).find((name) => name.endsWith(".part"));
+        const info = name && await Deno.stat(join(lab.folder, "worker", "parts", name));
+        return info && info.size === 2 * BLOCK_BYTES || undefined;
+      });
+      if (isNoticed) client.end.link.close("The network is gone");
+      deepEqual(await runJob(lab, await lab.client()), [2]);
+    },
+  );
+}
 
 test("a longer interrupted upload is not replaced", COPIES, async (lab) => {
   const client = await lab.client();

@@ -63,6 +63,8 @@ const WAIT_RULES = [
   ["lost", ({ run, isRunnerOnline }) => !run?.end && !isRunnerOnline],
   // A keeper needs some time to detect that the worker has lost the run, and to start another.
   ["wait", (facts) => !facts.run?.end && mayMove(facts)],
+  // The submitter's own keeper asks that worker too, and records the loss even if no run may follow.
+  ["wait", (facts) => !facts.run?.end && facts.task.hasInputs && isNewlyDenied(facts)],
   ["run_denied", ({ run }) => !run?.end],
   // A worker reports a missing or damaged copy as lost, and this computer then sends the task again.
   ["wait", (facts) => isCopyLost(facts) && mayMove(facts) && facts.task.hasInputs],
@@ -92,6 +94,10 @@ export function lossVerdict(facts: LossFacts): typeof LOSS_RULES[number][0] | "n
 
 function mayMove({ task, run, refusal }: WaitFacts): boolean {
   return (run?.number ?? 0) < task.info.runs_max && (refusal?.ageMs ?? 0) < noticeMs;
+}
+
+function isNewlyDenied({ refusal }: WaitFacts): boolean {
+  return refusal?.failure instanceof UnknownRun && refusal.ageMs < noticeMs;
 }
 
 function isCopyLost({ refusal }: WaitFacts): boolean {

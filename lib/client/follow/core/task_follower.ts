@@ -18,6 +18,7 @@ import { errorMessage } from "../../../base/error_message.ts";
 import {
   Failure,
   type FailureKind,
+  isOutage,
   LostRun,
   stillQueued,
   TrainerFailure,
@@ -65,6 +66,7 @@ import { areResultsGone } from "../../../keeper/core/task_results.ts";
 import { LIVENESS_TIMING } from "../../../net/core/liveness_timing.ts";
 import {
   parentJobId,
+  RECORDED_REASON_MAX,
   type Run,
   type RunOutcome,
   type TaskRecord,
@@ -74,8 +76,6 @@ import type { JobState } from "../../../remote/core/job_state.ts";
 import { lossVerdict, waitVerdict } from "./loss_rules.ts";
 import { taskFailure } from "./task_failure.ts";
 
-/** Connectivity failures, which imply nothing about the task. */
-const OUTAGES: readonly FailureKind[] = ["server_unreachable", "room_full"];
 /** Failures that are specific to one source, so that another is worth trying. */
 const SOURCE_FAULTS: readonly FailureKind[] = ["corrupt", "job_refused"];
 
@@ -133,10 +133,6 @@ export type FollowerInput<Result> =
   | { readonly type: "due" }
   /** The record or the view of the room may have changed during an attempt. */
   | { readonly type: "tick" }
-  /** This computer starts the first run, and follows it on the same link. */
-  | { readonly type: "starting"; readonly source: RunSource }
-  /** That run has not started, and the task has no record. */
-  | { readonly type: "withdrawn" }
   | { readonly type: "link_up" | "link_down" | "run_started" | "run_advanced" }
   /** The files are in place. `success` is absent if the run's end was not replayed. */
   | {
@@ -235,20 +231,15 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const state = this.#state;
     if (state.name === "ended") return;
     if (state.name === "waiting") {
-      if (input.type === "starting") this.#begin(input.source, now);
       if (input.type === "due") this.#chooseSource(now);
       return;
     }
     const { source } = state;
     switch (input.type) {
       case "due":
-      case "starting":
         return;
       case "tick":
         return this.#leaveIfReplaced(source, state.name === "reconnecting");
-      case "withdrawn":
-        this.#state = { name: "waiting" };
-        return;
       case "link_up":
         this.#unlinkedAt = undefined;
         if (state.name === "reconnecting") this.#state = { name: "attached", source };
@@ -325,19 +316,15 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     return reaches.includes("unreachable") ? undefined : sources[0];
   }
 
-  #begin(source: RunSource, now: Moment): void {
-    this.#state = { name: "attached", source };
-    this.#unlinkedAt = now.at;
-    this.#isLeaving = false;
-  }
-
   #attach(source: RunSource, now: Moment): void {
     const isNext = this.#last !== undefined && this.#last.key !== runKey(source.run);
     if (isNext && this.#reported === "started") this.#reportMove(now, source.run);
     // Even a download replays the log, for its losses, unless it was already read to the end.
     const isReplayed = !isNext && this.#last?.status === "done";
     const isPartial = this.#rules.isFetchOnly && taskState(this.#task) !== "succeeded";
-    this.#begin(source, now);
+    this.#state = { name: "attached", source };
+    this.#unlinkedAt = now.at;
+    this.#isLeaving = false;
     this.#effects.push({
       type: "attach",
       source,
@@ -435,7 +422,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     if (status === "lost") this.#lossReportedAt = now.at;
     if (status === "cancelled") this.#recordEnd(source.run, { state: status }, now);
     if (status === "failed" || status === "lost") {
-      const reason = errorMessage(error).slice(0, 1_000);
+      const reason = errorMessage(error).slice(0, RECORDED_REASON_MAX);
       const suspect = error instanceof LostRun && error.suspect;
       this.#recordEnd(source.run, { state: status, reason, ...(suspect && { suspect }) }, now);
     }
@@ -458,7 +445,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   }
 
   #avoid(source: RunSource, failure: Failure, at: Instant): void {
-    const isRefusal = failure.kind !== "worker_lost" && !OUTAGES.includes(failure.kind) &&
+    const isRefusal = failure.kind !== "worker_lost" && !isOutage(failure) &&
       this.#last?.status !== "lost";
     const isFinal = isRefusal || this.#rules.isFetchOnly;
     const isMiss = !this.#isLeaving &&
@@ -633,14 +620,15 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   }
 
   /** Returns whether to retry after a failure: until the deadline, unless the record makes it final. */
-  #waitsOut({ kind, message }: Failure, { wallMs }: Moment): boolean {
+  #waitsOut(failure: Failure, { wallMs }: Moment): boolean {
+    const { kind, message } = failure;
     const { persistsUntilMs = 0, reattachMs } = this.#rules;
     const task = this.#task;
     const run = newestRun(task.record);
     // A worker that is only presumed lost may return with the result.
     const mayReturn = run?.end !== undefined && !hasRunEnded(run) &&
       task.record.failure === undefined && wallMs < run.end.at_ms + reattachMs;
-    const mayPass = OUTAGES.includes(kind) || !isClosedTask(task) &&
+    const mayPass = isOutage(failure) || !isClosedTask(task) &&
         (taskState(task) === "failed" ? mayReturn : kind === "worker_lost" || kind === "no_worker");
     if (!mayPass || wallMs >= persistsUntilMs) return false;
     this.#effects.push({ type: "outage", reason: message });
