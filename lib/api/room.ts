@@ -58,10 +58,12 @@ import { findTrainingFault, findTrainingModels } from "../client/submit/awaited_
 import {
   planOfRequest,
   type PreparedPlan,
+  type PrepareOptions,
   preparePlan,
   requestOfInput,
   tellKeeping,
 } from "../client/submit/prepared_plan.ts";
+import { findRepeatedJob, type RepetitionRules } from "../client/submit/repeated_command.ts";
 import type { TableJob, TableOutcome } from "../client/tables/export_contract.ts";
 import { type JobQuery, listJobs } from "../client/tasks/job_listing.ts";
 import { findJob, localJobs, namedJob } from "../client/tasks/job_lookup.ts";
@@ -298,17 +300,26 @@ export class Room implements PublicRoom {
   }
 
   /**
+   * Returns the open job that the same command has submitted, if the plan is to continue it.
+   *
+   * @throws {Failure} If the room is unreachable.
+   */
+  repeatedJob(plan: JobPlan, rules: RepetitionRules): Promise<JobId | undefined> {
+    return findRepeatedJob(plan, this.#connection, rules);
+  }
+
+  /**
    * Determines which videos a plan has to send, and which of its work is already done.
    *
    * @throws {UsageError} If an input cannot be used, or a batch would repeat work without `resume`.
    */
-  prepare(plan: JobPlan, options?: { readonly isDryRun: boolean }): Promise<PreparedPlan> {
+  prepare(plan: JobPlan, options?: PrepareOptions): Promise<PreparedPlan> {
     return preparePlan(plan, this.#connection, options);
   }
 
   /**
    * Returns a new job, which its `follow` or `detach` submits. Do not dispose of the plan before
-   * that. A repeated `--replace` of one video gets the job that it has submitted before.
+   * that. A repeated command gets the job that it has submitted before.
    */
   newJob(plan: PreparedPlan): Job {
     return new Job(plan.continues ?? plan, this.#connection, this.#flags);
@@ -380,7 +391,8 @@ export class Room implements PublicRoom {
   async submit(description: JobDescription): Promise<Job & SubmittedJob> {
     this.options.signal.throwIfAborted();
     await using plan = await planJob(description, this.#planContext);
-    await using prepared = await this.prepare(plan);
+    const repeats = await this.repeatedJob(plan, { allowsSecond: true });
+    await using prepared = await this.prepare(plan, { repeats });
     const { jobId, handOver, batch } = await this.newJob(prepared).detach({
       watch: ({ event }) => event.type === "note" && this.#settings.tell(event.note),
     });

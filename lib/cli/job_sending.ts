@@ -6,6 +6,7 @@ import { type PlanContext, planJob } from "../planning/job_plan.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { detachJob } from "./detach/detached_job.ts";
 import { Detachment } from "./job/detachment.ts";
+import { reattachMsOf } from "./job/job_option.ts";
 import { planContext, sendPlanned } from "./job/job_planning.ts";
 import type { SubmissionFlags } from "./job/job_submission.ts";
 import { printJobEnd, showJob } from "./job/shown_job.ts";
@@ -54,6 +55,8 @@ async function sendJob(
       (continued ? [continued] : []);
     using _foreground = earlier.length > 0 ? await inForeground(earlier, io.env) : undefined;
     const isPrediction = description.kind === "track";
-    return await showJob(job, { detachment: new Detachment(continued), isPrediction }, shown, io);
+    const detachment = new Detachment(continued);
+    const replayed = continued && { isFromStart: true, reattachMs: reattachMsOf(description) };
+    return await showJob(job, { detachment, isPrediction, ...replayed }, shown, io);
   });
 }

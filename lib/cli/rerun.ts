@@ -60,6 +60,6 @@ export const rerunCommand = defineCommand({
       (room) => room.jobWithId(jobId).rerunDescription(flags),
     );
     const reattach = Math.max(description.reattach, flags.reattach);
-    return await sendJob({ ...description, reattach }, flags, io);
+    return await sendJob({ ...description, reattach }, { ...flags, isRerun: true }, io);
   }),
 });

@@ -61,6 +61,8 @@ export interface SubmissionFlags extends JobSessionFlags {
   readonly mounts?: readonly string[];
   readonly dryRun: boolean;
   readonly json: boolean;
+  /** Set if the user has asked for an earlier job to be repeated. */
+  readonly isRerun?: boolean;
 }
 
 /**

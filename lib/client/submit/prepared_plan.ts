@@ -4,6 +4,7 @@
  */
 
 import { basename } from "node:path";
+import type { JobId } from "../../base/id.ts";
 import { type NoteListener, tellAll } from "../../base/note.ts";
 import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -74,6 +75,13 @@ export function planOfRequest(request: JobRequest): PreparedSingle {
   return { description: undefined, request, [Symbol.asyncDispose]: () => Promise.resolve() };
 }
 
+/** How a plan is prepared. */
+export interface PrepareOptions {
+  readonly isDryRun?: boolean;
+  /** The open job that the same command has submitted. Nothing is then prepared for an upload. */
+  readonly repeats?: JobId | undefined;
+}
+
 /**
  * Prepares a plan, and reports its inputs to the user.
  *
@@ -82,7 +90,7 @@ export function planOfRequest(request: JobRequest): PreparedSingle {
 export async function preparePlan(
   plan: JobPlan,
   connection: RoomConnection,
-  { isDryRun = false } = {},
+  { isDryRun = false, repeats }: PrepareOptions = {},
 ): Promise<PreparedPlan> {
   if (plan.isBatch) {
     using locking = new DisposableStack();
@@ -97,13 +105,20 @@ export async function preparePlan(
     return { ...prepared, lock, [Symbol.asyncDispose]: dispose };
   }
   const { job, place, context, options, earlyDigest, description } = plan;
+  const given = { ...context, earlyDigest, ...place, isDryRun };
+  if (repeats !== undefined) {
+    context.tell(
+      `The same command has already submitted ${repeats}, so it continues with that job. ` +
+        "To run a second one, choose another --output.",
+    );
+    return { ...planOfRequest(buildRequest(options, job, given)), continues: repeats };
+  }
   tellAll(job.notes, context.tell);
   for (const warning of await lowSpaceWarning(place.outputFolder)) context.tell(warning);
   if (description?.kind === "track") {
     const name = job.unpacked ? basename(job.packagePath) : job.packagePath;
     tellAll(await retrackingWarnings(job, name), context.tell);
   }
-  const given = { ...context, earlyDigest, ...place, isDryRun };
   await warnOfLinkedInputs(buildRequest(options, job, given), context.tell);
   await using made = new AsyncDisposableStack();
   const { request } = made.use(await requestWithVideos(options, job, given, connection.options));
