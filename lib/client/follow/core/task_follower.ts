@@ -1,10 +1,11 @@
 /**
- * Decides where one task is followed and downloaded, and when it is lost. It is pure:
- * `step(input, now)` returns effects, which `../task_driver.ts` performs.
+ * Decides where one task is followed and downloaded, and when the command stops waiting for it. It is
+ * pure: `step(input, now)` returns effects, which `../task_driver.ts` performs.
  *
  * Invariants:
  * 1. There is at most one attempt at a time. Each ends with `finished` or `failed`.
- * 2. The task's record says which run counts. The follower only remembers what has failed here.
+ * 2. The task's record says which run counts, and whether it is lost. The follower records only the
+ *    end that a worker has reported, and otherwise just remembers what has failed here.
  * 3. A source that has refused is not asked again. One that was unreachable is asked again once the
  *    room has had time to declare it dead, or as soon as it or this computer is back. Unless retries
  *    are turned off, a worker is given up only just after a failed attempt that counts against it
