@@ -10,8 +10,10 @@ import { withFolder } from "../../support/condition.ts";
 Deno.test("two commands add to one job's sightings, and a new download keeps the corrections", () =>
   withFolder((folder) => {
     const job = jobIdSchema.parse("job-abcdefghijkl");
-    const [first, second] = [taskIdIn(job, 1), taskIdIn(job, 2)];
-    const [one, other] = [new JobRecords(folder), new JobRecords(folder)];
+    const first = taskIdIn(job, 1);
+    const second = taskIdIn(job, 2);
+    const one = new JobRecords(folder);
+    const other = new JobRecords(folder);
     const corrected = { predictions: "/a.slp", corrected: { file: "/fixed.slp" } };
     saveSightings(one, new Map([[first, corrected]]));
     saveSightings(other, new Map([[second, { predictions: "/b.slp" }]]));
