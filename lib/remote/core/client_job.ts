@@ -232,7 +232,7 @@ export class ClientJob {
         if (this.#options.aim.type === "follow" && refusal.is_early) {
           // The lease may be left from this session's own lost start, and each question renews it.
           // The worker ignores the release of another session's lease.
-          this.#send({ type: "job_release", job_id: this.#options.jobId });
+          this.#release();
           return this.#wait({ name: "early", until: addMs(now, EARLY_FOLLOW_MS) });
         }
         if (this.#stage !== "starting") {
@@ -340,11 +340,13 @@ export class ClientJob {
   #end(end: ClientJobEnd): void {
     const activity = this.#activity;
     const isAsked = activity.name === "asking" && activity.request.type === "job_reserve";
-    if (isAsked || this.#stage === "reserved" || this.#stage === "starting") {
-      this.#send({ type: "job_release", job_id: this.#options.jobId });
-    }
+    if (isAsked || this.#stage === "reserved" || this.#stage === "starting") this.#release();
     this.#activity = { name: "over" };
     this.#effects.push({ type: "close" }, { type: "ended", end });
+  }
+
+  #release(): void {
+    this.#send({ type: "job_release", job_id: this.#options.jobId });
   }
 
   #ask(asked: WithoutIds<ClientRequest>, now: Instant): void {
