@@ -154,3 +154,36 @@ Deno.test("follower: a new worker is not given up because its run is known befor
   };
   deepEqual([follow(2), follow(Infinity)], ["2 follows", "5 exits"]);
 });
+
+Deno.test("follower: it follows a newer run beyond a partition if the listed one is out of reach", () => {
+  const scheduler = new TaskScheduler(LAPTOP_ROLE);
+  const view = new LaptopView();
+  const follower = new TaskFollower(
+    INFO.id,
+    { scheduler, view, mayRestart: always, canRun: always },
+    { isFetchOnly: false, reattachMs: 10_000, waitsForWorkers: false },
+  );
+  const runs = [A, B].map(({ peer_id }, at) => run(at + 1, undefined, { worker: peer_id }));
+  scheduler.step({ type: "task", task: task({ runs }), hasInputs: false }, instant(0), 0);
+  const seen: string[] = [];
+  for (let second = 0; second < 120; second++) {
+    const at = instant(second * 1_000);
+    const step = (input: FollowerInput<{ folder: string }>): void => {
+      for (const effect of follower.step(input, { at, wallMs: 0 })) {
+        if (effect.type === "missed") view.miss(effect.worker, effect.startedAt, at);
+        else if (effect.type !== "attach") seen.push(effect.type);
+        else if (effect.source.worker === B.peer_id) {
+          seen.push(`follows run ${effect.source.run.number}`);
+          step({ type: "link_up" });
+        } else {
+          step({ type: "failed", error: LOST, isRefused: true, last: undefined, hasModel: false });
+        }
+      }
+    };
+    const look = { workers: [A], isServerCopy: false, startedAt: at, heard: new Set([]) };
+    scheduler.step({ type: "room", workers: view.see(look, at) }, at, 0);
+    step({ type: "tick" });
+    step({ type: "due" });
+  }
+  deepEqual([seen, follower.state.name], [["follows run 2"], "attached"]);
+});

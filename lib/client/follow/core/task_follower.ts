@@ -51,6 +51,7 @@ import {
   fetchedRun,
   hasRunEnded,
   isClosedTask,
+  isFinished,
   isLostTask,
   isOutdated,
   keepersOf,
@@ -306,10 +307,12 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const { isFetchOnly, reattachMs } = this.#rules;
     if (isFetchOnly || reattachMs === 0) return undefined;
     const task = this.#task;
-    const runs = taskState(task) === "succeeded" ? validResults(task) : openRuns(task).slice(0, 1);
+    const hasResults = taskState(task) === "succeeded";
+    const runs = hasResults ? validResults(task) : openRuns(task).slice(0, 1);
     const unlisted = runs.flatMap((run) => workersWith(run).map((worker) => ({ run, worker })));
     const listed = this.#sources().filter(({ run }) => run.end?.state !== "lost");
-    const sources = (listed.length > 0 ? listed : unlisted)
+    // The list comes from one side of a partition, and the newest run may be on the other.
+    const sources = (hasResults && listed.length > 0 ? listed : [...listed, ...unlisted])
       .filter((source) => this.#avoided.get(sourceKey(source))?.refusal === undefined);
     const reaches = sources.map(({ worker }) => this.#room.view.reachOf(worker, now.at));
     if (reaches.includes("untried")) return sources[reaches.indexOf("untried")];
@@ -380,7 +383,9 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       runKey(one.run) === runKey(run) && (!isUnreachable || one.worker === worker)
     );
     const isOutdatedRun = !this.#rules.isFetchOnly && this.#isOutdated(known);
-    const isCurrent = (isListed || sources.length === 0) && !isOutdatedRun;
+    const isNewest = !isUnreachable && known.end === undefined && known === openRuns(task)[0] &&
+      !isFinished(taskState(task));
+    const isCurrent = (isListed || isNewest || sources.length === 0) && !isOutdatedRun;
     if (isCurrent && !(isUnreachable && taskState(task) === "cancelled")) return;
     const problem = isOutdatedRun
       ? `The run on ${workerName(worker)} has read results that were since replaced`

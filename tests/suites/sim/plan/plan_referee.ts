@@ -240,8 +240,12 @@ export class PlanReferee {
     const { witnesses, forgotten } = this.of(info);
     this.network.committing(keeper, info);
     this.#noteEvent(info.id, `start ${runKey(details.run)}`);
-    const hasHeardOfCancellation = this.#cancelledBatches.get(parentJobId(info.id))
-      ?.some((id) => keeper.journal.get(id)?.record.request === "cancel");
+    const hasHeardOfCancellation = this.#cancelledBatches.get(parentJobId(info.id))?.some((id) => {
+      const { request, job_request, runs = [] } = keeper.journal.get(id)?.record ?? {};
+      // A worker that was only asked to end one run has not been told about the batch yet.
+      const isRunOnly = !job_request && runs.some(({ end }) => end?.state === "cancelled");
+      return request === "cancel" && !isRunOnly;
+    });
     check(!hasHeardOfCancellation, 4, task, `is started by ${keeper.name} in a cancelled batch`);
     const isExecuted = this.runOf(info.id, details.run) === undefined;
     for (const [witness, { since, task: known }] of isExecuted ? witnesses : []) {
