@@ -43,13 +43,17 @@ export function ledgerWithRuns(study: DecidedStudy): StudyLedger {
   return next;
 }
 
-/** A folder stays in the ledger while it is away, and for as long as it has copies of a recording. */
+/** A folder stays in the ledger while it is away, and for as long as it has a version of a recording. */
 function reviewFolders({ ledger, scan, recordings }: DecidedStudy): Record<string, string> {
   const { paths, home, folders, folderRecords } = scan;
   const away = Object.entries(ledger.review_folders ?? {})
     .filter(([, folder]) => !folderRecords.has(paths.resolve(home, folder)));
   const all = Object.fromEntries(away);
-  for (const { folder } of recordings.flatMap(({ runs }) => runs.flatMap(({ copies }) => copies))) {
+  const used = recordings.flatMap(({ runs, files }) => [
+    ...runs.flatMap(({ copies }) => copies.map(({ folder }) => folder)),
+    ...files.map(({ path }) => paths.dirname(path)),
+  ]);
+  for (const folder of new Set(used)) {
     const id = folderRecords.get(folder)?.id;
     if (id !== undefined && !folders.has(folder)) all[id] = paths.recordedPath(home, folder);
   }
@@ -231,7 +235,10 @@ export function withDrops(
     const absent = [...scan.unreadable, ...missingPaths(study, rows)].filter(isNamed);
     ledger.dropped_paths.push(...absent.map((one) => dropKey(one, scan)));
     const name = paths.recordedPath(home, path);
-    if (files.length > 0 && isDroppableFolder(study)(path)) ledger.dropped_folders.push(name);
+    // Giving up a review that has gone says nothing about the later files in its place.
+    const isReview = scan.missingFolders.some((one) => one.path === path);
+    const isWhole = files.length > 0 && !isReview && isDroppableFolder(study)(path);
+    if (isWhole) ledger.dropped_folders.push(name);
     // A script may repeat its answers.
     const isRepeated = [...Object.keys(ledger.dropped_videos), ...ledger.dropped_folders]
       .some((one) => isNamedBy(text, one)) ||
