@@ -112,10 +112,10 @@ export class InputCheck {
 export async function hasDigest(
   path: string,
   entry: FileEntry,
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<boolean> {
   if (await blankedContentWith(entry.sha256, path) !== undefined) return true;
-  return (await digestFile(path, () => signal.throwIfAborted())).sha256 === entry.sha256;
+  return (await digestFile(path, () => signal?.throwIfAborted())).sha256 === entry.sha256;
 }
 
 async function sizeOf(path: string): Promise<number | undefined> {

@@ -1,9 +1,12 @@
-/** Tests the check for inputs that change on a mount while their job runs. */
+/** Tests the check for inputs that change while their job runs. */
 
 import { equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
-import { changedInputsFault, recordLinkedInputs } from "../../../lib/worker/jobs/linked_inputs.ts";
+import {
+  changedInputsFault,
+  recordInputVersions,
+} from "../../../lib/worker/jobs/changed_inputs.ts";
 import { withFolder } from "../../support/condition.ts";
 
 Deno.test("a linked input is reported if it is saved again, but not if it is only moved away", () =>
@@ -18,7 +21,7 @@ Deno.test("a linked input is reported if it is saved again, but not if it is onl
     const folder = { path, inputs: path, manifest: () => Promise.resolve({ files, origins }) };
     const video = { path: join(path, "clip.mp4"), name: "lab:clip.mp4" };
     await Deno.writeTextFile(video.path, "one");
-    await recordLinkedInputs(folder, [video]);
+    await recordInputVersions(folder, [video], false);
     equal(await changedInputsFault(folder), undefined);
     await Deno.writeTextFile(mounted, "two");
     match(await changedInputsFault(folder) ?? "", /^\/Volumes\/lab\/a\.slp changed on the mount/);
@@ -29,4 +32,29 @@ Deno.test("a linked input is reported if it is saved again, but not if it is onl
     await Deno.remove(mounted);
     await Deno.writeTextFile(video.path, "longer");
     match(await changedInputsFault(folder) ?? "", /^lab:clip\.mp4 changed on the mount/);
+  }));
+
+Deno.test("an upload is reported if its bytes change, but not if the cache only renews its time", () =>
+  withFolder(async (path) => {
+    const stored = join(path, "a.slp");
+    await Deno.writeTextFile(stored, "one");
+    await Deno.utime(stored, 1, 1);
+    const files = [{ path: "a.slp", ...await digestFile(stored) }];
+    const folder = { path, inputs: path, manifest: () => Promise.resolve({ files }) };
+    await recordInputVersions(folder, [], false);
+    await Deno.utime(stored, 2, 2);
+    equal(await changedInputsFault(folder), undefined);
+    await Deno.writeFile(stored, new Uint8Array(3));
+    match(await changedInputsFault(folder) ?? "", /^The worker's copy of a\.slp changed/);
+  }));
+
+Deno.test("a custom command may edit its uploads", () =>
+  withFolder(async (path) => {
+    const stored = join(path, "settings.txt");
+    await Deno.writeTextFile(stored, "one");
+    const files = [{ path: "settings.txt", ...await digestFile(stored) }];
+    const folder = { path, inputs: path, manifest: () => Promise.resolve({ files }) };
+    await recordInputVersions(folder, [], true);
+    await Deno.writeTextFile(stored, "edited");
+    equal(await changedInputsFault(folder), undefined);
   }));
