@@ -11,7 +11,7 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { noteRefusal } from "../local/refused_downloads.ts";
-import { sightingsIn } from "../local/seen_results.ts";
+import { taskNotesIn } from "../local/seen_results.ts";
 
 /**
  * Warns if a folder that a job's results belong in has gone, and was not found elsewhere.
@@ -33,15 +33,15 @@ export async function checkVanishedFolders(
     !task.is_export && task.error === undefined && (!wanted || wanted.includes(task.id))
   );
   const { outputFolder, layout } = await store.target(id, undefined);
-  const sightingOf = sightingsIn(store.records);
-  const isCorrected = tasks.some((task) => sightingOf(task.id)?.corrected);
+  const notesOf = taskNotesIn(store.records);
+  const isCorrected = tasks.some((task) => notesOf(task.id)?.sighting?.corrected);
   // A job's own folder is created only by its first download.
   const own = layout || isCorrected ? outputFolder : dirname(outputFolder);
   const folders = Map.groupBy(tasks, ({ stem }) => stem === undefined ? own : dirname(stem));
   const gone = [...folders].filter(([folder]) => !mayExistSync(folder));
   for (const [folder, some] of gone) {
     if (
-      some.map((task) => sightingOf(task.id)?.corrected).every((one) =>
+      some.map((task) => notesOf(task.id)?.sighting?.corrected).every((one) =>
         !one || mayExistSync(one.file)
       )
     ) {

@@ -7,12 +7,30 @@ import type { JobId } from "../../base/id.ts";
 import { memoized } from "../../base/memoized.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { JobRecords } from "../../results/job_records.ts";
-import type { Sighting } from "../../results/task_notes.ts";
+import type { Sighting, TaskNotes } from "../../results/task_notes.ts";
 
-/** Returns a function that gives a task's sighting. It reads the record of each job once. */
-export function sightingsIn(records: JobRecords): (task: JobId) => Sighting | undefined {
+/** Returns a function that gives a task's notes. It reads the record of each job once. */
+export function taskNotesIn(records: JobRecords): (task: JobId) => TaskNotes | undefined {
   const notesOf = memoized((job: JobId) => records.read(job).tasks);
-  return (task) => notesOf(parentJobId(task)).get(task)?.sighting;
+  return (task) => notesOf(parentJobId(task)).get(task);
+}
+
+/**
+ * Records that a folder has proofreading copies of the results of these tasks.
+ *
+ * @throws {Error} If the disk fails.
+ */
+export function saveReview(
+  records: JobRecords,
+  tasks: Iterable<JobId>,
+  review: { readonly folder: string; readonly id: string },
+): void {
+  const notesOf = taskNotesIn(records);
+  records.add([...tasks].flatMap((id) => {
+    const known = notesOf(id)?.reviews;
+    if (known?.[review.folder] === review.id) return [];
+    return { id, reviews: { ...known, [review.folder]: review.id } };
+  }));
 }
 
 /**
@@ -21,9 +39,9 @@ export function sightingsIn(records: JobRecords): (task: JobId) => Sighting | un
  * @throws {Error} If the disk fails.
  */
 export function saveSightings(records: JobRecords, sightings: ReadonlyMap<JobId, Sighting>): void {
-  const seen = sightingsIn(records);
+  const notesOf = taskNotesIn(records);
   records.add([...sightings].flatMap(([id, sighting]) => {
-    const old = seen(id);
+    const old = notesOf(id)?.sighting;
     const isNews = sighting.corrected || !old?.corrected ||
       old.predictions === sighting.predictions;
     return isNews && JSON.stringify(sighting) !== JSON.stringify(old) ? { id, sighting } : [];

@@ -2,6 +2,7 @@
 
 import { dirname } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
+import type { JobId } from "../../base/id.ts";
 import { moveIfAbsent } from "../../results/safe_move.ts";
 import { withStagingFile } from "../../results/staging_file.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
@@ -9,6 +10,8 @@ import { readParts, writeFully } from "../../os/file_bytes.ts";
 import { randomName } from "../../os/random_ids.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import type { SuggestedSwap } from "../../sleap/quality/suggested_swaps.ts";
+import { saveReview } from "../local/seen_results.ts";
+import { taskOf } from "../study/core/job_record.ts";
 import { counts, currentOf, type RecordingView } from "../study/core/recording_state.ts";
 import { addCopyLink, type CopyRecord } from "../study/core/study_records.ts";
 import type { Version } from "../study/core/verdict.ts";
@@ -46,6 +49,8 @@ export class CopyWriter implements AsyncDisposable {
   readonly #records = new Map<string, CopyRecord>();
   /** The folders of the predictions that have a copy here. */
   readonly #sources = new Set<string>();
+  /** The tasks that have made those predictions. */
+  readonly #tasks = new Set<JobId>();
   readonly #warn: (warning: string) => void;
 
   /** @param warn Is told if the predictions' folder is read-only. */
@@ -98,7 +103,10 @@ export class CopyWriter implements AsyncDisposable {
     return { type: "written", base, videos };
   }
 
-  /** The predictions' own folder names this one too, so that a study finds its copies anywhere. */
+  /**
+   * The predictions' own folder names this one too, so that a study finds its copies anywhere. So does
+   * this computer, for predictions that leave their folder.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#reader[Symbol.asyncDispose]();
     if (this.#records.size + this.#sources.size === 0) return;
@@ -118,10 +126,13 @@ export class CopyWriter implements AsyncDisposable {
         },
       );
     }
+    saveReview(known.records, this.#tasks, { folder, id });
   }
 
   #addSource(video: RecordingView, predictions: string): void {
     if (video.predictions !== undefined) this.#sources.add(dirname(predictions));
+    const task = taskOf(video.run.job);
+    if (task !== undefined) this.#tasks.add(task);
   }
 
   /** @param base The file that the copy was made from, if that is known. */

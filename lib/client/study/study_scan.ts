@@ -8,7 +8,7 @@ import { decodeUserText } from "../../os/disk/text_encoding.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { FAILED_REASON } from "../../sleap/quality/video_quality.ts";
 import { isEvaluationFile, QUALITY_TABLE, TABLES_RECORD } from "../../sleap/runner/result_files.ts";
-import { sightingsIn } from "../local/seen_results.ts";
+import { taskNotesIn } from "../local/seen_results.ts";
 import {
   CORRECTION_ENDING,
   correctionSchema,
@@ -182,7 +182,7 @@ class StudyRecords {
       }
     }
     const own = links.filter(({ folder }) => this.folders.has(folder));
-    for (const [id, link] of Object.entries(remembered)) {
+    for (const [id, link] of [...Object.entries(remembered), ...await this.#reviewsMadeHere()]) {
       const path = await this.#asWalked(resolve(this.#home, link));
       if (own.some((one) => one.id === id || one.path === path)) continue;
       await this.#readFolder(path);
@@ -205,6 +205,21 @@ class StudyRecords {
       else if (!isFound) missing.set(path, { path, linked, id: id ?? "" });
     }
     this.missingFolders.push(...missing.values());
+  }
+
+  /** Returns the ID and path of each folder into which this computer has copied the study's results. */
+  async #reviewsMadeHere(): Promise<(readonly [string, string])[]> {
+    const notesOf = taskNotesIn(this.#disk.known.records);
+    const reviews = new Map<string, string>();
+    for (const { path, job, state } of this.results) {
+      const task = state === "current" && this.folders.has(dirname(path)) && taskOf(job);
+      const folders = task && notesOf(task)?.reviews || {};
+      for (const [folder, id] of Object.entries(folders)) reviews.set(id, folder);
+    }
+    for (const [id, folder] of reviews) {
+      if (await this.#servesOtherStudy(folder)) reviews.delete(id);
+    }
+    return [...reviews];
   }
 
   /** Reads the folder that a link means: the one that has moved with `folder`, or else that of the review. */
@@ -255,11 +270,11 @@ function seenHere(
   { known }: StudyDisk,
   { home, results, copies }: Records,
 ): found.SeenCorrection[] {
-  const sightingOf = sightingsIn(known.records);
+  const notesOf = taskNotesIn(known.records);
   const reviewed = new Set(copies.map(({ record }) => record.run ?? record.source));
   return results.flatMap(({ path, job, state }) => {
     const task = state === "current" ? taskOf(job) : undefined;
-    const { file, sha256 } = task && sightingOf(task)?.corrected || {};
+    const { file, sha256 } = task && notesOf(task)?.sighting?.corrected || {};
     const hasCopy = reviewed.has(job?.job_id ?? path) || reviewed.has(path);
     const applies = file !== undefined && (isWithin(home, file) || !hasCopy);
     return applies ? { superseded: path, file, sha256 } : [];

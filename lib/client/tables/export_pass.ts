@@ -17,7 +17,7 @@ import { readStudy } from "../study/study_scan.ts";
 import { sightingsOf } from "../study/study_upkeep.ts";
 import { unreadableText } from "../study/study_warnings.ts";
 import { FileBusy } from "./busy_file.ts";
-import { ledgerWithRuns, withChoices, withDrops } from "./core/answers.ts";
+import { updatedLedger, withChoices, withDrops } from "./core/answers.ts";
 import { withCombinedWish } from "./core/combined_plan.ts";
 import { type ExportPlan, planExport } from "./core/export_plan.ts";
 import { isReady, listRows } from "./core/table_rows.ts";
@@ -143,7 +143,7 @@ export class ExportPasses implements AsyncDisposable {
       study = choices.study;
     }
     const combined = await disk.sha256(join(home, COMBINED_NAME));
-    const ledger = withCombinedWish(ledgerWithRuns(study), combined, isAsked);
+    const ledger = withCombinedWish(updatedLedger(study), combined, isAsked);
     const wanted = new Set(formats?.length ? formats : ledger.formats);
     if (ledger.combined) wanted.add("csv");
     ledger.formats = EXPORT_FORMATS.filter((format) => wanted.has(format));

@@ -28,7 +28,7 @@ import type { TaskFlags } from "../local/saved_flags.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import { StudyState } from "../study/study_state.ts";
 import type { Submission } from "../../results/submission_record.ts";
-import { sightingsIn } from "../local/seen_results.ts";
+import { taskNotesIn } from "../local/seen_results.ts";
 import { batchVideos, submittedVideos, type VideoEntry } from "./batch_videos.ts";
 import { findTasks } from "./job_tasks.ts";
 import { isBatch } from "./task_traits.ts";
@@ -83,13 +83,13 @@ export class JobQuality {
   async rows(options: QualityOptions): Promise<VideoQuality[]> {
     const { rows, exportPlaces } = await this.#assess(options, "study");
     await using study = new StudyState(this.#store.predictions, { exportPlaces });
-    const sightingOf = sightingsIn(this.#store.records);
+    const notesOf = taskNotesIn(this.#store.records);
     // The folder of a corrected video may have been moved to an unknown place.
     return (await study.addTo(rows)).map((row) => {
       const task = row.predictions === undefined
         ? jobIdSchema.safeParse(row.taskId).data
         : undefined;
-      const file = task && sightingOf(task)?.corrected?.file;
+      const file = task && notesOf(task)?.sighting?.corrected?.file;
       if (file === undefined) return row;
       return {
         ...row,

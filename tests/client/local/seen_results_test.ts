@@ -1,7 +1,7 @@
 /** Tests the memory of where a job's results were seen. */
 
 import { deepEqual } from "node:assert/strict";
-import { saveSightings, sightingsIn } from "../../../lib/client/local/seen_results.ts";
+import { saveSightings, taskNotesIn } from "../../../lib/client/local/seen_results.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { JobRecords } from "../../../lib/results/job_records.ts";
@@ -18,5 +18,7 @@ Deno.test("two commands add to one job's sightings, and a new download keeps the
     saveSightings(one, new Map([[first, corrected]]));
     saveSightings(other, new Map([[second, { predictions: "/b.slp" }]]));
     saveSightings(other, new Map([[first, { predictions: "/again/a.slp" }]]));
-    deepEqual([first, second].map(sightingsIn(one)), [corrected, { predictions: "/b.slp" }]);
+    deepEqual([first, second].map((task) => taskNotesIn(one)(task)?.sighting), [corrected, {
+      predictions: "/b.slp",
+    }]);
   }));

@@ -2,7 +2,7 @@
 
 import { provenancePathOf } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, recordingName } from "./file_names.ts";
-import { inputOf, videoOf } from "./job_record.ts";
+import { inputOf, isTrackerOnly, videoOf } from "./job_record.ts";
 import type { StudyLedger, TrackedVideo } from "./ledger.ts";
 import { groupRuns, type LocatedVideo, type RunGroup, videoFinder } from "./recordings.ts";
 import { placeFiles, type PoseRun, recordedPaths } from "./runs.ts";
@@ -60,7 +60,8 @@ export function decideStudy(scan: Scan, ledger: StudyLedger): DecidedStudy {
     const named = namedVideo(run, scan, find);
     // Poses without a video could be those of any recording, unless the study knows no video at all.
     const isAlone = !hasVideos && named.place === undefined;
-    const isOfJob = run.results.length > 0 || run.video !== undefined;
+    // A tracker's input may have been a clip or a partial result.
+    const isOfJob = run.results.length > 0 && !isTrackerOnly(run.job) || run.video !== undefined;
     const video = run.video?.fingerprint ? run.video : isAlone && isOfJob ? named : undefined;
     const reason = isOfOtherStudy(run, scan) ? "other_study" : run.scope;
     if (reason === "video" && video !== undefined) videos.set(run, video);

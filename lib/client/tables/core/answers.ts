@@ -33,8 +33,8 @@ export type Choices =
   | { readonly type: "chosen"; readonly study: DecidedStudy; readonly overruled: readonly string[] }
   | RefusedChoice;
 
-/** Returns a copy of the ledger that also knows every run of the study, whatever becomes of its records. */
-export function ledgerWithRuns(study: DecidedStudy): StudyLedger {
+/** Returns a copy of the ledger that knows every run and review, whatever becomes of their records. */
+export function updatedLedger(study: DecidedStudy): StudyLedger {
   const { ledger, scan, recordings, outliers } = study;
   const next = { ...structuredClone(ledger), review_folders: reviewFolders(study) };
   const results = outliers.map(({ run }) => run)
@@ -79,7 +79,7 @@ export function withChoices(before: DecidedStudy, use: readonly string[]): Choic
   const { paths, home } = scan;
   const filesIn = (path: string, { files }: Pick<StudyRecording, "files">) =>
     files.filter((file) => paths.isWithin(path, file.path));
-  const confirming = ledgerWithRuns(before);
+  const confirming = updatedLedger(before);
   const asked = listRows(before, []).rows;
   for (const path of use) {
     const isChoice = !isPoseFile(path) && before.recordings.some((one) => {
@@ -104,7 +104,7 @@ export function withChoices(before: DecidedStudy, use: readonly string[]): Choic
     }
   }
   const study = decideStudy(scan, confirming);
-  const ledger = ledgerWithRuns(study);
+  const ledger = updatedLedger(study);
   const overruled: string[] = [];
   for (const recording of study.recordings) {
     const { files, runs, verdict, last } = recording;
@@ -214,7 +214,7 @@ export function withDrops(
 ): DecidedStudy {
   const { scan, recordings } = study;
   const { paths, home } = scan;
-  const ledger = ledgerWithRuns(study);
+  const ledger = updatedLedger(study);
   const listed = listRows(study, untracked);
   const rows = withHeldNames(listed.rows, ({ problem }) => problem !== undefined);
   for (const text of typed) {

@@ -79,10 +79,6 @@ export class StudyReferee {
       this.#world.at(names.at(-1) ?? ""),
       verb === "gather" ? basename(source) : "",
     );
-    // The record in a folder of results may be all that names their copies.
-    if (verb === "delete" && statSync(source).isDirectory() && this.#hasLinks(source)) {
-      this.#reviewFolders = [];
-    }
     const isByProgram = /^(review|track|predict|batch|watch|shards|stop)/.test(command);
     const before = this.#world.files(".slp");
     await this.#world.run(command);
@@ -288,8 +284,6 @@ export class StudyReferee {
     const origins = files.filter((file) => existsSync(`${file}.provenance.json`))
       .flatMap((file) => posesIn(file).origin ?? []);
     const isOutside = (path: string) => existsSync(path) && !isBelow(dirname(folder), path);
-    // The record of the results' folder names their copies.
-    if (!this.#hasLinks(dirname(folder))) return [];
     const linkTo = (copy: string) => join(dirname(sourceOf(copy) ?? ""), RECORD);
     return this.#reviewFolders.flatMap(({ now }) => this.#world.files(".slp", now))
       .filter((path) => isOutside(path) && isCopy(path) && !isOutside(linkTo(path)))
@@ -328,11 +322,6 @@ export class StudyReferee {
     const source = this.#sources.get(keyOf(table));
     return source !== undefined && existsSync(source) && !this.#asWritten.includes(source) &&
       posesIn(source).video === table.video;
-  }
-
-  #hasLinks(folder: string): boolean {
-    return this.#world.files(RECORD, folder)
-      .some((record) => JSON.parse(readFileSync(record, "utf8")).copy_folders.length > 0);
   }
 
   #tables(folder: RegExp): OldTable[] {
