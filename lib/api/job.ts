@@ -24,6 +24,7 @@ import {
   operationSignal,
   type RoomConnection,
 } from "../client/connection/job_context.ts";
+import { taskFailure } from "../client/follow/core/task_failure.ts";
 import { followJob, type FollowOptions } from "../client/follow/following.ts";
 import { noteRefusal } from "../client/local/refused_downloads.ts";
 import type {
@@ -319,10 +320,15 @@ export class Job implements PublicJob {
    * is recorded for the list of jobs.
    *
    * @throws {UsageError} If the folder is not empty, even if the room is also unreachable.
-   * @throws {Failure} If the room is unreachable.
+   * @throws {Failure} If the room is unreachable, or the folder has the files of this job's failure.
    */
   async requireFreeFolder(output: string | undefined, warn: (note: string) => void): Promise<void> {
     const { store, options: { log } } = this.#room;
+    const { state, task } = await store.tasks.read(this.id);
+    const saved = state === "failed" && await this.downloaded(output, false);
+    if (saved && task !== undefined) {
+      throw taskFailure(task, `The job's files are in ${saved.result.folder}, but it has failed`);
+    }
     const edited = await store.tasks.editedResults(this.id);
     for (const note of edited ? (await resultState(edited, store.predictions)).warnings : []) {
       warn(note);

@@ -68,15 +68,15 @@ export async function changedInputsFault(folder: InputFolder): Promise<string | 
     if (entry === undefined || isOnMount(entry, folder)) onMounts.push(name);
     // The cache has a link to the same file, and renews its time at each use.
     else if (!await hasDigest(join(folder.inputs, path), entry)) {
-      return `The worker's copy of ${name} changed while the job ran, so its results cannot be ` +
-        "trusted. Submit it again, and have the worker's disk checked.";
+      return `The worker's copy of ${name} changed while the job ran, so its results are ` +
+        "discarded. Submit it again, and have the worker's disk checked.";
     }
   }
   const [first, ...others] = onMounts;
   if (first === undefined) return undefined;
   const more = others.length === 0 ? "" : ` and ${count(others.length, "other file")}`;
-  return `${first}${more} changed on the mount while the job ran, so its results may mix both ` +
-    "versions. Submit it again, and change no input until it has finished.";
+  return `${first}${more} changed on the mount while the job ran, so its results could mix both ` +
+    "versions, and are discarded. Submit it again, and change no input until it has finished.";
 }
 
 function isOnMount({ path, shared }: FileEntry, folder: InputFolder): boolean {

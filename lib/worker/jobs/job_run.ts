@@ -12,6 +12,7 @@ import { syncTree } from "../../keeper/file_linking.ts";
 import { diskErrorMessage, outlastHiccup } from "../../os/disk/hiccup.ts";
 import { outlastHiccupIn } from "../../os/disk_space.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
+import { namesInSync } from "../../os/folder_content.ts";
 import { readMemory } from "../../os/memory.ts";
 import type { ProcessIdentity } from "../../os/process_identity.ts";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkpoint.ts";
@@ -467,13 +468,18 @@ export class JobRun {
         ? this.#lost(change)
         : failed(null, `${change} during the job. Restart the worker, and submit the job again`);
     }
+    let fault: string | undefined;
     try {
-      const fault = judged.type !== "cancelled" && await changedInputsFault(this.#folder);
-      if (fault) return failed(null, fault);
+      if (judged.type !== "cancelled") fault = await changedInputsFault(this.#folder);
     } catch (error) {
       const reason = `Cannot check the job's inputs for changes: ${diskErrorMessage(error)}`;
       if (judged.type === "finished") return this.#lost(reason);
       this.#options.handlers.warned(reason);
+    }
+    if (fault !== undefined) {
+      // The models of a failed training are downloaded too.
+      await outlastHiccup(() => this.#discardResults());
+      return failed(null, fault);
     }
     if (judged.type !== "finished") return markSmallestBatch(judged, outcomes);
     // A merge is partial because its shards were stopped.
@@ -562,6 +568,13 @@ export class JobRun {
       }
     } catch (error) {
       this.#options.handlers.warned(`Cannot remove the job's work files: ${errorMessage(error)}`);
+    }
+  }
+
+  async #discardResults(): Promise<void> {
+    const { output } = this.#folder;
+    for (const name of namesInSync(output)) {
+      await removeIfPresent(join(output, name), { recursive: true });
     }
   }
 

@@ -92,5 +92,7 @@ Deno.test("e2e: provenance of results", (test) =>
       const [, folder = ""] = /The trained model is saved in (.*?)\. /.exec(stderr) ?? [];
       ok(existsSync(join(folder, "best.ckpt")), stderr);
       await checkedRecord(join(folder, "provenance.json"), labels);
+      const again = await run(1, "follow");
+      ok(again.stderr.includes(`${folder}, but it has failed`), again.stderr);
     });
   }));

@@ -143,9 +143,10 @@ const PLAIN_SEEDS = [3831, 2261, 1123, 232, 282, 302];
 /**
  * In 802, a laptop queues a task again after the worker that first queued it is retired. In 521, the
  * release a89c847a loses a watched video and a published model. In 62201, a watch that was killed while
- * it saved finds its model withdrawn. In 62223, a file that two tasks share is damaged.
+ * it saved finds its model withdrawn. In 62223, a file that two tasks share is damaged, and in 9011
+ * the labels of a pair between its two models.
  */
-export const PINNED_SEEDS = [...PLAIN_SEEDS, 62223, 62201, 802, 521];
+export const PINNED_SEEDS = [...PLAIN_SEEDS, 62223, 62201, 9011, 802, 521];
 
 /** The incidents that may join those of the network. A faulty machine excuses much, so few days have one. */
 const BESIDE_NETWORK = [
