@@ -1,4 +1,4 @@
-# A tag such as v0.7.0 makes a release. It is published when all tests have passed for its commit,
+# A tag such as v0.8.0 makes a release. It is published when all tests have passed for its commit,
 # and its binaries have run on each system. A manual run is a dry run: it does all but publish.
 name: Release
 
