@@ -46,9 +46,14 @@ Deno.test("docs: the settings page has exactly the variables that users can set"
 });
 
 Deno.test("docs: the command reference has every alias", () => {
-  const page = read("docs/commands.md");
+  const section = read("docs/commands.md").split("\n## ").find((part) =>
+    part.startsWith("Aliases")
+  );
+  const listed = [...section?.matchAll(/^- ([^:]+):/gm) ?? []].flatMap(([, terms = ""]) =>
+    terms.split(/,\s+/)
+  );
   const names = [...COMMAND_ALIASES.keys(), ...STAND_IN_NAMES];
-  deepEqual(names.filter((name) => !page.includes(`\n- \`${name}\`: `)), []);
+  deepEqual(names.filter((name) => !listed.includes(`\`${name}\``)), []);
 });
 
 Deno.test("docs: the generated reference is current", async () => {

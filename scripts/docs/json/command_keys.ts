@@ -6,17 +6,8 @@
 import type { Review, ReviewCopy } from "../../../lib/client/review/review_types.ts";
 import type { ExportReport } from "../../../lib/client/tables/export_contract.ts";
 import type { OriginStep, TableOrigin } from "../../../lib/client/tables/table_origin.ts";
-import type { Keys, KeysOf, KeyTable } from "./key_table.ts";
+import type { KeysOf, KeyTable } from "./key_table.ts";
 import { MISSING_MODEL_KEYS } from "./result_keys.ts";
-
-const JOB_KEYS = {
-  standing: [
-    "text",
-    "`waiting`, `away`, `reserved`, `running`, `done`, `failed`, `lost`, `cancelled` or `ended`. " +
-    "These are its [states](jobs.md#job-states), with `waiting` for `queued` and `ended` for `unknown`.",
-  ],
-  expires_at_ms: ["number or null", "Always null, because results do not expire"],
-} as const satisfies Keys;
 
 /** The tables by their headings. */
 export const COMMAND_OUTPUT = {
@@ -24,6 +15,11 @@ export const COMMAND_OUTPUT = {
     about: "`jobs` and `why` both describe a job with these keys.",
     keys: {
       state: ["text", "`queued`, `running`, `succeeded`, `failed`, `cancelled` or `unknown`"],
+      standing: [
+        "text",
+        "`waiting`, `away`, `reserved`, `running`, `done`, `failed`, `lost`, `cancelled` or `ended`. " +
+        "These are its [states](jobs.md#job-states), with `waiting` for `queued` and `ended` for `unknown`.",
+      ],
       kind: ["text or null", "The kind of job, such as `train` or `track`"],
       input: ["text or null", "Its input, as its owner named it"],
       submitted_at_ms: ["number or null", "When it was submitted"],
@@ -33,6 +29,7 @@ export const COMMAND_OUTPUT = {
       ],
       keepers: ["list", "The workers that can run it or serve its results without your computer"],
       downloaded: ["boolean or null", "Its results were downloaded."],
+      expires_at_ms: ["number or null", "Always null, because results do not expire"],
       failure: ["text or null", "Why it has failed"],
       start_error: ["text or null", "Why the last attempt to start it failed"],
       waits_for: ["list", "The tasks whose results it needs and cannot get yet"],
@@ -46,7 +43,6 @@ export const COMMAND_OUTPUT = {
       "[task keys](#task-keys), and these.",
     keys: {
       job_id: ["text", "Its ID"],
-      ...JOB_KEYS,
       worker: ["text or null", "The worker that runs it or ran it"],
       position: ["number or null", "Its place in the queue, from 1"],
       workers: ["list", "While it is queued, each worker's [reason](#wait-reason)"],
@@ -68,7 +64,6 @@ export const COMMAND_OUTPUT = {
       "keys of [`waiting`](#waiting).",
     keys: {
       job_id: ["text", "The job's ID, or that of its newest run"],
-      ...JOB_KEYS,
       worker: ["optional text or null", "Its worker, unless it is waiting"],
       present: ["optional boolean", "For a waiting job, a computer that has its inputs is online."],
       tasks_ahead: ["number", "For a queued task of a batch, how many others come before it"],

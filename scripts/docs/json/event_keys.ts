@@ -3,7 +3,7 @@
 import type { Resumption } from "../../../lib/protocol/job/run.ts";
 import type { MissingFile } from "../../../lib/protocol/job/mount.ts";
 import type { Keys, KeysOf, KeyTable } from "./key_table.ts";
-import { PREDICTION_KEYS } from "./result_keys.ts";
+import { ASSESSMENT_KEYS, PREDICTION_KEYS } from "./result_keys.ts";
 
 const JOB = { job_id: ["text", "The job's ID"] } as const satisfies Keys;
 const WORKER = { worker: ["text", "The worker's ID"] } as const satisfies Keys;
@@ -187,8 +187,7 @@ export const EVENTS = {
       ...PREDICTION_KEYS,
       animals: ["number or null", PREDICTION_KEYS.animals[1]],
       frames: ["number or null", PREDICTION_KEYS.frames[1]],
-      accuracy: ["optional object", "For `track --only user`, the [accuracy](#accuracy)"],
-      warnings: ["optional list", "Reasons for missing files, and likely mistakes"],
+      ...ASSESSMENT_KEYS,
     },
   },
   again: {
@@ -266,7 +265,7 @@ export const EVENTS = {
   },
   done: {
     about: "This is the last line of a job, a batch or a dry run. A batch has the keys from " +
-      "`videos` to `earlier_job_id`, with totals for all its videos.",
+      "`videos` to `earlier_job_id`, and the counts of animals for all its videos.",
     keys: {
       ok: ["boolean", "True, except for a dry run whose job could neither start nor wait"],
       job: ["optional object", "For a single job, the [finished job](#finished-job)"],

@@ -29,15 +29,55 @@ export interface KeyTable {
   readonly keys: Keys;
 }
 
-/** Renders a Markdown section for each table, under the heading that `heading` makes of its name. */
+/** A table under its heading. */
+export interface KeySection extends KeyTable {
+  readonly heading: string;
+}
+
+/** Sections refer to an earlier one only if that saves at least this many rows. */
+const SHARED_ROWS_MIN = 3;
+
+/** Puts each table under the heading that `heading` makes of its name. */
 export function keySections(
   tables: Readonly<Record<string, KeyTable>>,
   heading: (name: string) => string = (name) => name,
+): KeySection[] {
+  return Object.entries(tables).map(([name, table]) => ({ ...table, heading: heading(name) }));
+}
+
+/**
+ * Renders `sections` as Markdown. Rows that were spread from the same constant are described in
+ * the first section of `page` that has them, and later sections link to that one.
+ */
+export function renderKeySections(
+  sections: readonly KeySection[],
+  page: readonly KeySection[] = sections,
 ): string {
-  return Object.entries(tables).map(([name, { about, keys }]) => {
-    const rows = Object.entries(keys)
-      .map(([key, [type, meaning]]) => `| \`${key}\` | ${type} | ${meaning} |`);
-    const table = ["| Key | Type | Meaning |", "| - | - | - |", ...rows].join("\n");
-    return `### ${heading(name)}\n\n${about}\n\n${table}`;
-  }).join("\n\n");
+  return sections.flatMap((section) => renderSection(section, page)).join("\n\n");
+}
+
+function renderSection(section: KeySection, page: readonly KeySection[]): string[] {
+  const rows = Object.entries(section.keys);
+  const bySource = Map.groupBy(
+    rows,
+    ([key, row]) => page.find(({ keys }) => keys[key] === row) ?? section,
+  );
+  const shared = [...bySource].filter(([source, same]) =>
+    source !== section && same.length >= SHARED_ROWS_MIN
+  );
+  const own = rows.filter((row) => !shared.some(([, same]) => same.includes(row)));
+  const references = shared.map(([{ heading }, same]) => {
+    const names = new Intl.ListFormat("en-GB").format(same.map(([key]) => `\`${key}\``));
+    return `It also has ${names}, as in ${headingLink(heading)}.`;
+  });
+  return [`### ${section.heading}`, section.about, renderTable(own), ...references];
+}
+
+function renderTable(rows: readonly (readonly [string, Keys[string]])[]): string {
+  const lines = rows.map(([key, [type, meaning]]) => `| \`${key}\` | ${type} | ${meaning} |`);
+  return ["| Key | Type | Meaning |", "| - | - | - |", ...lines].join("\n");
+}
+
+function headingLink(heading: string): string {
+  return `[${heading}](#${heading.toLowerCase().replaceAll("`", "").replaceAll(" ", "-")})`;
 }

@@ -34,6 +34,12 @@ export const MISSING_MODEL_KEYS = {
   train_missing: ["optional text", "The command that trains them"],
 } as const satisfies Keys;
 
+/** The keys that say how far to trust a job's results, or those of one video in a batch. */
+export const ASSESSMENT_KEYS = {
+  accuracy: ["optional object", "For `track --only user`, the [accuracy](#accuracy)"],
+  warnings: ["optional list", "Reasons for missing files, and likely mistakes"],
+} as const satisfies Keys;
+
 const SCORES = {
   error_median_px: ["number or null", "The median distance between predicted and labelled points"],
   error_p95_px: ["number or null", "The 95th percentile of that distance"],
@@ -53,6 +59,7 @@ const FIGURES = {
   unmatched_parts: ["list", "The body parts that were never both labelled and predicted"],
 } as const satisfies KeysOf<Omit<ModelFigures, "frames">>;
 
+const VALIDATION_FRAMES = ["number or null", "The frames that the error was measured on"] as const;
 const OVERLAP = "Whether it was [trained on validation frames](training.md#validation-frames): " +
   "`none`, `unknown` or `some`";
 
@@ -60,7 +67,7 @@ const OVERLAP = "Whether it was [trained on validation frames](training.md#valid
 export const RESULTS = {
   "Finished job": {
     about: "This is the `job` of a [`done`](#done) event. `results` omits the keys from `epochs` " +
-      "to `stopped_early`. Only a job with predictions has those from `animals` to `missing_parts`.",
+      "to `stopped_early`. Only a job with predictions has the counts of animals.",
     keys: {
       id: ["text", "The job's ID"],
       worker: ["text", "The ID of the worker that ran it"],
@@ -77,9 +84,8 @@ export const RESULTS = {
       ...MISSING_MODEL_KEYS,
       ...PREDICTION_KEYS,
       metrics: ["optional list", "The [metrics](#metrics) of each model and validation set"],
-      accuracy: ["optional object", "For `track --only user`, the [accuracy](#accuracy)"],
       quality: ["optional list", "A [quality row](#quality-row) for each video"],
-      warnings: ["optional list", "Reasons for missing files, and likely mistakes"],
+      ...ASSESSMENT_KEYS,
     },
   },
   "Metrics": {
@@ -90,7 +96,7 @@ export const RESULTS = {
       type: ["text or null", "Its type, such as `centroid`"],
       validation_set: ["number or null", "The set's number, from 0. Null without metrics."],
       validation_file: ["text or null", "The labels that the set was taken from"],
-      validation_frames: ["number or null", "The frames that the error was measured on"],
+      validation_frames: VALIDATION_FRAMES,
       validation_overlap: ["text", OVERLAP],
       ...FIGURES,
       all_sets: [
@@ -140,7 +146,7 @@ export const RESULTS = {
       type: ["text or null", "The model's type"],
       ...SCORES,
       val_loss: ["number or null", "The lowest validation loss of all epochs"],
-      validation_frames: ["number or null", "The frames that the error was measured on"],
+      validation_frames: VALIDATION_FRAMES,
       validation_file: ["text or null", "Their files, separated by a semicolon and a space"],
       validation_overlap: ["text or null", OVERLAP],
       test_map: ["number or null", "The mAP on its test labels, which does not affect the rank"],
