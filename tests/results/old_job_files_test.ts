@@ -3,6 +3,7 @@
 import { deepEqual, equal, fail, match, ok, throws } from "node:assert/strict";
 import { existsSync, globSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { LocalStore } from "../../lib/client/local/local_store.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { JobRecords } from "../../lib/results/job_records.ts";
 import { withFolder } from "../support/condition.ts";
@@ -36,8 +37,15 @@ const RUN = {
   home: { files: [] },
 };
 const SIGHTING = { predictions: "/a.predictions.slp", corrected: { file: "/fixed.slp" } };
+/** Newest first. They were found after the run began, after the submission, and before it. */
+const MOVES = [
+  { from: "/models", to: "/newest", found_at_ms: 7 },
+  { from: "/models", to: "/newer", found_at_ms: 5 },
+  { from: "/models", to: "/of-another-job", found_at_ms: 4 },
+];
 
 const FILES = {
+  "cache/moves.json": JSON.stringify(MOVES),
   [`submitted/${JOB}.jsonl`]: `${
     [HEADER, ...ENTRIES].map((line) => JSON.stringify(line)).join("\n")
   }\n{"id":"cut`,
@@ -61,6 +69,12 @@ function assertConverted(folder: string): void {
   const { header, entries, tasks } = new JobRecords(folder).read(JOB);
   deepEqual([header, [...entries.values()]], [HEADER, ENTRIES]);
   deepEqual(Object.fromEntries(tasks), {
+    [JOB]: {
+      moves: [
+        { from: "/models", to: "/newest", is_reused: false },
+        { from: "/models", to: "/newer", is_reused: false },
+      ],
+    },
     [FIRST]: { run: RUN, flags: ["blank"], sighting: SIGHTING },
     [SECOND]: { is_unassessed: true, refusal: "The disk is full", flags: null },
   });
@@ -141,16 +155,35 @@ Deno.test("a running command of 0.7.0 keeps its job's files, and its changes are
     assertConverted(folder);
   }));
 
-Deno.test("an old file that the disk cannot read is converted once it can", () =>
-  withFolder((folder) => {
-    writeOld(folder);
-    {
-      using _failing = spyOn(Deno, "readTextFileSync", ([path]) => {
-        if (String(path).includes("flags")) throw new Deno.errors.PermissionDenied("Denied");
-      });
-      throws(() => new JobRecords(folder).read(JOB), /Cannot convert .*Denied/);
-    }
-    assertConverted(folder);
+for (const name of ["flags", "moves"]) {
+  Deno.test(`old ${name} that the disk cannot read are converted once it can`, () =>
+    withFolder((folder) => {
+      writeOld(folder);
+      {
+        using _failing = spyOn(Deno, "readTextFileSync", ([path]) => {
+          if (String(path).includes(name)) throw new Deno.errors.PermissionDenied("Denied");
+        });
+        throws(() => new JobRecords(folder).read(JOB), /Cannot convert .*Denied/);
+      }
+      assertConverted(folder);
+    }));
+}
+
+Deno.test("a job's results are found in the folder to which 0.7.0 has followed them", () =>
+  withFolder(async (folder) => {
+    const from = join(folder, "study");
+    const to = join(folder, "archive");
+    Deno.mkdirSync(to);
+    const output_folder = join(from, "models");
+    const entry = { id: JOB, name: "a.slp", package: join(from, "a.slp"), output_folder };
+    writeOld(folder, {
+      [`submitted/${JOB}.jsonl`]: `${JSON.stringify(HEADER)}\n${JSON.stringify(entry)}\n`,
+      [`${JOB}.json`]: JSON.stringify({ version: 1, ...RUN, job_id: JOB, output_folder }),
+      "cache/moves.json": JSON.stringify([{ from, to, found_at_ms: 7 }]),
+    });
+    const store = new LocalStore(folder);
+    equal((await store.tasks.read(JOB)).run?.saved?.folder, join(to, "models"));
+    equal((await store.submission(JOB))?.tasks[0]?.package, join(to, "a.slp"));
   }));
 
 Deno.test("a damaged old file stays with its job's others, and hides no other job", () =>

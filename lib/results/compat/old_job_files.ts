@@ -1,5 +1,6 @@
 /**
- * Converts the six kinds of file in which releases up to 0.7.0 have kept a job.
+ * Converts the six kinds of file in which releases up to 0.7.0 have kept a job, and their list of moved
+ * folders. All jobs share that list, so it stays in the cache until it expires.
  *
  * A job's files are deleted only after its record is flushed, and each converted line counts only once.
  * The conversion can therefore be killed at any moment, or run in several commands at once.
@@ -12,6 +13,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
+import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
 import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { namesInSync, unlessMissingSync } from "../../os/folder_content.ts";
 import { tryLockOpenFileSync } from "../../os/platform/file_lock.ts";
@@ -29,6 +31,9 @@ interface OldKind {
 
 const oldRunSchema = runNotesSchema.extend({ version: z.literal(1) })
   .transform(({ version: _version, ...run }) => run);
+const oldMovesSchema = z.array(
+  z.object({ from: z.string(), to: z.string(), found_at_ms: z.number() }),
+);
 const { id: idSchema, flags: flagsSchema, sighting: sightingSchema } = recordLineSchema.shape;
 
 const OLD_KINDS: readonly OldKind[] = [
@@ -85,13 +90,28 @@ export function convertOldFiles(
       // Another command may be converting them too.
       const found = own.flatMap((file) => unlessMissingSync(() => readOldFile(file)) ?? []);
       const changedAt = new Date(found.reduce((last, { atMs }) => Math.max(last, atMs), 0));
-      save(jobId, found.flatMap(({ lines }) => lines).map(withOrigin), changedAt);
+      const lines = found.flatMap(({ lines }) => lines).map(withOrigin);
+      save(jobId, [...lines, ...moveLines(jobsFolder, jobId, lines)], changedAt);
       for (const { path } of isUnused ? own : []) unlessMissingSync(() => Deno.removeSync(path));
     } catch (error) {
       faults.set(jobId, `Cannot convert the files of ${jobId}: ${errorMessage(error)}`);
     }
   }
   return faults;
+}
+
+/** Returns the moves that were found after a job began. A later job may have reused the old name. */
+function moveLines(jobsFolder: string, id: JobId, lines: readonly RecordLine[]): RecordLine[] {
+  const path = join(jobsFolder, CACHE_FOLDER, "moves.json");
+  const text = unlessMissingSync(() => Deno.readTextFileSync(path)) ?? "[]";
+  const starts = lines.flatMap(({ header, run }) =>
+    header?.submitted_at_ms ?? run?.started_at_ms ?? []
+  );
+  const moves = ifIntact(text, oldMovesSchema)
+    .filter(({ found_at_ms }) => starts.some((startMs) => startMs <= found_at_ms))
+    .map(({ from, to }) => ({ from, to, is_reused: false }));
+  // The origin is fixed, because a conversion that finds only some of the files would get fewer moves.
+  return moves.length === 0 ? [] : [{ id, moves, origin: "moves" }];
 }
 
 function withOrigin(line: RecordLine): RecordLine {
