@@ -382,8 +382,6 @@ export class FileReceiver {
 
   /** Stores the unfinished block for a later transfer, or deletes the prefixes that none can use. */
   async #settlePrefixes(): Promise<void> {
-    // An early upload has no digest under which a later transfer would look for its bytes.
-    if (this.#transfer.purpose === "early") return;
     const block = this.#awaitingDigest ?? this.#assembly.unfinished;
     try {
       if (this.#state.isComplete || this.#isOverQuota) await this.#prefixes.discard();

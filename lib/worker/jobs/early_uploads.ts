@@ -8,6 +8,7 @@ import { randomBytes } from "node:crypto";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, Sha256 } from "../../base/id.ts";
 import { HOUR_MS, MINUTE_MS } from "../../base/time.ts";
+import { BlockPrefixes } from "../../files/transfer/block_prefixes.ts";
 import type { FileCache } from "../../files/transfer/file_cache.ts";
 import { sha256Of } from "../../files/transfer/file_digest.ts";
 import { FileReceiver } from "../../files/transfer/file_receiver.ts";
@@ -76,11 +77,13 @@ export class EarlyUploads {
     const bytes = manifest.files[0]?.bytes ?? 0;
     // No content has this digest, so nothing is found under it and the file never counts as complete.
     const sha256 = sha256Of(randomBytes(32).toString("hex"));
+    const placeholder = { files: [{ path: sha256, bytes, sha256 }] };
+    const prefixes = new BlockPrefixes(placeholder, partsFolder, client);
     let part: PartFile | undefined;
     const receiver = new FileReceiver(link, {
       jobId,
       purpose,
-      manifest: { files: [{ path: sha256, bytes, sha256 }] },
+      manifest: placeholder,
       folder: partsFolder,
       partsFolder,
       admit: () => this.#admit(bytes),
@@ -97,7 +100,7 @@ export class EarlyUploads {
       if (isFaulty || part === undefined || this.#isStopped) digest.resolve(undefined);
       const known = await withinOr(digest.promise, DIGEST_MS, undefined);
       try {
-        if (part !== undefined) await this.#keep(part, { bytes, sha256: known });
+        if (part !== undefined) await this.#keep(part, prefixes, { bytes, sha256: known });
       } finally {
         this.#uploads.delete(upload);
         over.resolve();
@@ -148,12 +151,16 @@ export class EarlyUploads {
 
   async #keep(
     part: PartFile,
+    prefixes: BlockPrefixes,
     { bytes, sha256 }: { bytes: number; sha256: Sha256 | undefined },
   ): Promise<void> {
     let isKept = false;
     try {
-      isKept = sha256 !== undefined && !await this.#options.cache.has({ sha256, bytes }) &&
-        await part.passOn(sha256);
+      if (sha256 === undefined || await this.#options.cache.has({ sha256, bytes })) {
+        return await prefixes.discard();
+      }
+      await prefixes.passOn(sha256);
+      isKept = await part.passOn(sha256);
     } finally {
       if (!isKept) await part.remove();
     }
