@@ -1,16 +1,19 @@
 /**
- * Simulates a laptop's transfers with the real sender, receiver and links, and with real files. Its
- * line has any supported rate, pauses, and drops out each time that it has carried less than a block.
- * No keepalive runs, so a silent dropout is found only by the transfers' own timeouts.
+ * Tests that file transfers finish on a slow and unreliable network.
+ *
+ * Each seed runs one or two uploads or downloads in virtual time, with the real sender, receiver, links
+ * and files. Only the network is simulated. It has a random speed between 32 kbit/s and 8 Mbit/s, pauses
+ * at times, and disconnects before a whole block has arrived. The links send no keepalives, so the
+ * transfers must detect a silent disconnection with their own timeouts.
  *
  * Invariants:
- * 1. Every file arrives intact, and nothing else is left on the disk.
- * 2. No byte arrives twice.
- * 3. A transfer ends early only after a dropout: not on a slow line, in a pause, or while it waits
- *    for its turn.
- * 4. After a dropout, both ends give the transfer up in time. A download that waits for another one
- *    expects no data, and may take longer.
- * 5. No timer outlives the transfers.
+ * 1. Every file arrives intact, and no temporary file remains.
+ * 2. No byte is received twice.
+ * 3. Only a disconnection interrupts a transfer. A slow network, a pause or waiting for the other
+ *    transfer does not.
+ * 4. After a disconnection, the sender and the receiver both time out within their limit. A download
+ *    that is waiting for the other one expects no data, so it may take longer.
+ * 5. No timer is left when the transfers have ended.
  */
 
 import { join } from "node:path";
