@@ -140,6 +140,7 @@ export function endingReport(
   },
   isJson: boolean,
 ): string {
+  if (ending.type === "repeated" && !isJson) return `${jobId} was already cancelled`;
   return isJson
     ? jsonText({
       ok: true,

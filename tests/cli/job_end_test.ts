@@ -1,8 +1,19 @@
-/** Tests what `cancel` says about a batch that was cancelled before. */
+/** Tests what `cancel` says about a job that was cancelled before. */
 
-import { equal, match } from "node:assert/strict";
-import { batchEndingReport } from "../../lib/cli/job_end.ts";
+import { deepEqual, equal, match } from "node:assert/strict";
+import { batchEndingReport, endingReport } from "../../lib/cli/job_end.ts";
 import { newJobId } from "../../lib/os/random_ids.ts";
+import { WORKER } from "../support/linked_peers.ts";
+
+Deno.test("a second cancellation says so, and has the JSON of the first", () => {
+  const job = { jobId: newJobId(), worker: WORKER.peerId };
+  const repeated = { ...job, ending: { type: "repeated" } } as const;
+  equal(endingReport(repeated, false), `${job.jobId} was already cancelled`);
+  deepEqual(JSON.parse(endingReport(repeated, true)), {
+    ok: true,
+    job: { id: job.jobId, worker: job.worker, standing: "cancelled" },
+  });
+});
 
 Deno.test("a second cancellation offers a batch's results only if some tasks ran", () => {
   const id = newJobId();

@@ -273,8 +273,9 @@ test("a cancel frees the worker and notifies followers", LEARNS, async (scene) =
   equal(recordsOf(scene.request).notesOn(jobId).run?.standing, "cancelled");
   equal((await following).kind, "job_cancelled");
   await until("a free worker", () => worker.status === "available");
-  const again = await failureOf(endJob(jobId, "cancel", scene.options));
-  match(again.message, /The job was already cancelled/);
+  for (const options of [scene.options, scene.forgetful()]) {
+    deepEqual((await endJob(jobId, "cancel", options)).ending, { type: "repeated" });
+  }
   const late = await failureOf(fetchResults(jobId, join(scene.request.folder, "x"), scene.options));
   match(late.message, /The job was already cancelled and has no results/);
 });

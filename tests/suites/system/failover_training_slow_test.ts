@@ -250,6 +250,8 @@ proof("unconfirmed: a worker that never had the job does not confirm `cancel`", 
   await startWorker(stage, "b");
   const { stderr } = await endsWith(onLaptop(stage, "cancel", jobId), 7, HANG_MS);
   assert.match(stderr, /cancelled on this computer, but no worker that keeps it is responding/);
+  // A second attempt must not claim that the cancellation has reached a worker.
+  await endsWith(onLaptop(stage, "cancel", jobId), 7, HANG_MS);
   return jobId;
 });
 

@@ -152,17 +152,21 @@ Deno.test("e2e: cancel from another terminal ends train commands, and continues 
     const { jobs } = await ask(stage, ["jobs"], jobsSchema);
     assert.deepEqual(jobs.map(({ standing }) => standing), ["running", "cancelled"]);
 
+    const unknownId = "job-aaaaaaaaaaaa";
     const third = await trainAs(stage, file, "third", 1_000);
     const thirdId = await waitsAt(third, 1);
     const firstId = String(jobs[0]?.job_id);
-    const names = [jobId, firstId, thirdId.slice(4, 12), firstId.slice(0, 12)];
+    const names = [unknownId, jobId, firstId, thirdId.slice(4, 12), firstId.slice(0, 12)];
     const cancel = stage.lab.start(["cancel", ...names, "--json"]);
-    await endsWith(cancel, 1, HANG_MS);
+    await endsWith(cancel, 6, HANG_MS);
     const outcomes = cancel.lines.map((line) => outcomeSchema.parse(line))
       .map((line) => line.ok ? [line.job.id, line.job.standing] : [line.job_id, line.error]);
     assert.deepEqual(
       outcomes.toSorted(),
-      [[jobId, "job_cancelled"], [firstId, "cancelled"], [thirdId, "cancelled"]].toSorted(),
+      [[unknownId, "job_refused"], [jobId, "cancelled"], [firstId, "cancelled"], [
+        thirdId,
+        "cancelled",
+      ]].toSorted(),
     );
     await endsWith(first, 1, HANG_MS);
     await endsWith(third, 1, HANG_MS);
