@@ -31,7 +31,7 @@ globalThis.Date = new Proxy(SystemDate, {
 """
 
 
-def run_inside(script: str, release: str, program: list[str], boot_id: str) -> int:
+def run_inside(script: str, args: list[str], program: list[str], boot_id: str) -> int:
     """Runs a script again in the namespaces, and returns its exit code. Its processes end with it."""
     (TEMP / "boot_id").write_text(f"{boot_id}\n")
     inside = [word.replace(DENO, f"{LAB_FOLDER}/deno") for word in program]
@@ -50,7 +50,7 @@ def run_inside(script: str, release: str, program: list[str], boot_id: str) -> i
         ),
         # A machine's ID is derived from its network cards.
         *("--ro-bind", str(TEMP / "boot_id"), BOOT_ID, "--tmpfs", "/sys/class/net"),
-        *(sys.executable, "-B", script, release),
+        *(sys.executable, "-B", script, *args),
     ]
     env = {**os.environ, "TEST_LAB_FOLDER": LAB_FOLDER, "TEST_LAB_PROGRAM": json.dumps(inside)}
     code = subprocess.run(words, env=env, check=False).returncode

@@ -38,4 +38,4 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     if GIVEN_FOLDER:
         open_lab(sys.argv[1])
-    sys.exit(run_inside(__file__, sys.argv[1], Checkout().program, BOOT_ID))
+    sys.exit(run_inside(__file__, sys.argv[1:], Checkout().program, BOOT_ID))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import stored_access as access
 import stored_answers as answers
 import stored_data as data
+import stored_downloads as downloads
 import stored_jobs as jobs
 import stored_records as records
 import stored_study as study
@@ -24,6 +25,8 @@ PARTS = {
     "exports": Part(records.write_exports, records.check_exports),
     "unexported study": Part(study.write_unexported, study.check_unexported),
     "study": Part(study.write_study, study.check_study),
+    "moved results": Part(downloads.write_moved_results, downloads.check_moved_results),
+    "partial download": Part(downloads.write_partial_download, downloads.check_partial_download),
     "lost copy": Part(jobs.write_lost_copy, jobs.check_lost_copy),
     "rotation": Part(access.write_rotation, access.check_rotation),
     "answers": Part(answers.write_answers, answers.check_answers),
