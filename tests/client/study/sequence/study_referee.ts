@@ -52,6 +52,8 @@ export class StudyReferee {
   readonly #world: StudyWorld;
   /** The versions that the owner has decided against. */
   readonly #rejected = new Set<string>();
+  /** For each recording, the version that was chosen for it after it had lost for a copy of its video. */
+  readonly #revived = new Map<string, string>();
   /** The stray versions that an export has asked about. */
   readonly #offered = new Set<string>();
   /** The file from which each version of a table was made, by the index. */
@@ -233,6 +235,11 @@ export class StudyReferee {
       rank(path) >= 0 || rank(path) === -1 && this.#scripted.has(posesIn(path).video)
     )
       .sort((one, other) => rank(other) - rank(one));
+    const revived = this.#revived.get(row.name);
+    if (revived !== undefined && this.#revived.delete(row.name)) this.#rejected.add(revived);
+    if (best !== undefined && this.#rejected.has(keyOf(posesIn(best)))) {
+      this.#revived.set(row.name, keyOf(posesIn(best)));
+    }
     for (const path of versions) this.#rejected.add(keyOf(posesIn(path)));
     if (best === undefined) return [`${command} --drop ${row.name}`];
     this.#rejected.delete(keyOf(posesIn(best)));

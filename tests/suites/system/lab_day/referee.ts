@@ -291,7 +291,7 @@ function commandFault(command: CommandRecord, day: DayRecord): string | undefine
     case "cancel":
       // A batch keeps the videos that had finished, and those may be all.
       if (code === 0 && state === "succeeded" && plan && !isBatchJob(plan)) return mismatch;
-      if (code === 1 && state === "cancelled" && wasCancelledBefore(command, day)) return undefined;
+      if (code === 1 && state === "cancelled" && wasStoppedBefore(command, day)) return undefined;
       return code === 0 || code === 6 || hadOutage ? undefined : exit;
     case "stop":
       return code === 0 || code === 1 || code === 6 || hadOutage ? undefined : exit;
@@ -340,12 +340,10 @@ function isMissingRightly(command: CommandRecord, plan: PlannedJob, day: DayReco
       (training?.states.jobs !== "succeeded" || happened(day, `job ${plan.after}: stop`)));
 }
 
-/** Cancelling a job a second time exits with 1. Ctrl-C and `stop` also cancel tasks that still wait. */
-function wasCancelledBefore(command: CommandRecord, { commands }: DayRecord): boolean {
-  return commands.slice(0, commands.indexOf(command)).some(({ plan, role, wasInterrupted }) =>
-    plan === command.plan &&
-    (role === "cancel" || role === "stop" || (role === "submit" && wasInterrupted))
-  );
+/** `stop` also cancels tasks that still wait, after which `cancel` exits with 1. */
+function wasStoppedBefore(command: CommandRecord, { commands }: DayRecord): boolean {
+  return commands.slice(0, commands.indexOf(command))
+    .some(({ plan, role }) => plan === command.plan && role === "stop");
 }
 
 function followsOutage(command: CommandRecord, day: DayRecord): boolean {

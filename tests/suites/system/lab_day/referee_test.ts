@@ -127,14 +127,15 @@ Deno.test("lab day: the referee accepts sound days", () => {
   ) assert.deepEqual(judgeDay(day), []);
 });
 
-Deno.test("lab day: only a second cancellation may exit with 1", () => {
+Deno.test("lab day: a cancellation may exit with 1 only after a stop", () => {
   const faults = (first: Partial<CommandRecord>) => {
     const day = dayWith(ended("cancelled", "cancelled"), first, ["job j1: cancel"]);
     const { commands } = dayWith({}, { role: "cancel", code: 1 });
     return judgeDay({ ...day, commands: [...day.commands, ...commands] }).join();
   };
-  assert.equal(faults({ code: 130, wasInterrupted: true }), "");
-  assert.match(faults({ isDetached: true }), /exited with 1/);
+  assert.equal(faults({ role: "stop" }), "");
+  assert.match(faults({ role: "cancel" }), /exited with 1/);
+  assert.match(faults({ code: 130, wasInterrupted: true }), /exited with 1/);
 });
 
 Deno.test("lab day: the referee notices each planted fault", () => {
