@@ -20,11 +20,11 @@ import {
   MINUTE_MS,
   SECOND_MS,
 } from "../lib/base/time.ts";
+import { within } from "../lib/os/deadline.ts";
 import { Downtime, type DowntimePorts, HEARTBEAT_SECONDS } from "./downtime.ts";
 import type { Meter } from "./metrics/metric_event.ts";
 import type { LiveRooms } from "./socket/socket_hub.ts";
 import { CreditedStore } from "./store/credited.ts";
-import { withDeadline } from "./store/deadline.ts";
 import {
   isExpiring,
   type LifetimeLimits,
@@ -148,9 +148,8 @@ export class Housekeeping {
 
   /** Waits for pending operations, but no longer than `waitMs`, since a sweep may take minutes. */
   async finished(waitMs: number): Promise<void> {
-    const late = new Error(`The store did not finish within ${waitMs} ms`);
-    const done = Promise.all(this.#running);
-    await withDeadline(() => done, waitMs, () => late).catch((error: unknown) =>
+    const late = `The store did not finish within ${waitMs} ms`;
+    await within(Promise.all(this.#running), waitMs, late).catch((error: unknown) =>
       this.#ports.log.write("warning", "Abandoned pending store operations", {
         error: causeChain(error),
       })

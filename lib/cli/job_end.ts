@@ -12,6 +12,7 @@ import type { Job } from "../api/job.ts";
 import type { EndedBatch, Ending, EndReport } from "../client/tasks/job_ending.ts";
 import { type MissingModels, missingText } from "../client/view/job_models.ts";
 import type { JobId, PeerId } from "../base/id.ts";
+import { onTimeout } from "../os/deadline.ts";
 import { mapInGroups } from "../os/in_groups.ts";
 import { count } from "../text/amount.ts";
 import type { EndRequest } from "../protocol/job/run.ts";
@@ -98,8 +99,7 @@ export const stopCommand = defineCommand({
 
 /** Tells a terminal what the command waits for, unless it is disposed of soon. */
 function waitingNote(how: EndRequest, io: Io): Disposable {
-  const timer = setTimeout(() => io.isErrTerminal && io.err(WAITING[how]), WAITING_NOTE_MS);
-  return { [Symbol.dispose]: () => clearTimeout(timer) };
+  return onTimeout(WAITING_NOTE_MS, () => io.isErrTerminal && io.err(WAITING[how]));
 }
 
 /** Ends one job, and prints how it has ended. */

@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { SECOND_MS } from "../base/time.ts";
+import { withinOr } from "../os/deadline.ts";
 
 /** Retransmission interval, since datagrams can be lost. */
 const RETRANSMIT_MS = 500;
@@ -51,13 +52,11 @@ export async function askStun(
   };
   ask();
   const repeating = setInterval(ask, RETRANSMIT_MS);
-  const deadline = setTimeout(done.resolve, ANSWER_MS);
   try {
-    await done.promise;
+    await withinOr(done.promise, ANSWER_MS, undefined);
     return servers.map((_server, index) => answers.get(index));
   } finally {
     clearInterval(repeating);
-    clearTimeout(deadline);
     socket.close();
   }
 }

@@ -2,6 +2,7 @@
 
 import type { JobId, LinkId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
+import { unlessAborted } from "../os/deadline.ts";
 import type { QueuedRun } from "../remote/run/queue_place.ts";
 import { holderOf } from "../remote/run/queue_status.ts";
 import { newLinkId } from "../os/random_ids.ts";
@@ -25,7 +26,7 @@ export interface QueueNode {
 export class OwnQueue {
   readonly #node: QueueNode;
   readonly #workers: () => readonly WorkerView[];
-  readonly #waiting = new Set<() => void>();
+  #changed = Promise.withResolvers<void>();
 
   constructor(node: QueueNode, workers: () => readonly WorkerView[]) {
     this.#node = node;
@@ -34,7 +35,8 @@ export class OwnQueue {
 
   /** The room looks different, so it may be somebody's turn. */
   wake(): void {
-    for (const wake of this.#waiting) wake();
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
   }
 
   /** Joins the queue until the result is disposed of. Each renewal retries a refused request. */
@@ -58,7 +60,7 @@ export class OwnQueue {
           signal.throwIfAborted();
           const holder = holderOf({ workers: workers() }, jobId);
           if (holder !== undefined || isNew(workers())) return holder;
-          await this.#change(signal);
+          await unlessAborted(this.#changed.promise, signal);
         }
       },
       [Symbol.asyncDispose]: () => {
@@ -66,17 +68,5 @@ export class OwnQueue {
         return Promise.resolve(this.#node.leaveQueue(place, jobId));
       },
     };
-  }
-
-  #change(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = () => {
-        this.#waiting.delete(wake);
-        signal.removeEventListener("abort", wake);
-        resolve();
-      };
-      this.#waiting.add(wake);
-      signal.addEventListener("abort", wake, { once: true });
-    });
   }
 }

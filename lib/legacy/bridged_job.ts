@@ -5,6 +5,7 @@ import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { z } from "zod";
 import type { PeerId } from "../base/id.ts";
+import { onAbort } from "../os/deadline.ts";
 import { withVariables } from "../os/platform/environment.ts";
 import { signalGroup, startGroup } from "../os/platform/process_group.ts";
 import { selfCommand } from "../os/self_command.ts";
@@ -47,8 +48,7 @@ export async function runBridgedJob(
     stdin: "null",
     stdout: "piped",
   });
-  const stop = () => signalGroup(child.pid, "SIGTERM");
-  signal.addEventListener("abort", stop);
+  using _abort = onAbort(signal, () => signalGroup(child.pid, "SIGTERM"));
   let failure: string | undefined;
   let isQueued = false;
   const lines = createInterface({ input: Readable.from(child.stdout) }).on("line", (line) => {
@@ -59,14 +59,10 @@ export async function runBridgedJob(
     else if (!isQueued) onLog("The worker is busy, so the job is queued");
     isQueued ||= event.value.event === "waiting";
   });
-  try {
-    const [{ code }] = await Promise.all([
-      child.status,
-      once(lines, "close"),
-      child.stderr.pipeTo(new WritableStream()),
-    ]);
-    return code === 0 ? undefined : failure ?? "The job was interrupted on the worker";
-  } finally {
-    signal.removeEventListener("abort", stop);
-  }
+  const [{ code }] = await Promise.all([
+    child.status,
+    once(lines, "close"),
+    child.stderr.pipeTo(new WritableStream()),
+  ]);
+  return code === 0 ? undefined : failure ?? "The job was interrupted on the worker";
 }

@@ -10,6 +10,7 @@ import { instant, msBetween, SECOND_MS } from "../base/time.ts";
 import type { RoomCredentials } from "../net/room/server_api_call.ts";
 import { SignalClient } from "../net/room/signal_client.ts";
 import { systemClock } from "../os/clock.ts";
+import { withinOr } from "../os/deadline.ts";
 import { decode } from "../protocol/decoding/decode.ts";
 import type { FromServer } from "../protocol/signal/signal_message.ts";
 import { temporaryIdentity } from "../settings/credentials.ts";
@@ -125,11 +126,8 @@ export class LoadWorker {
   /** Resolves once the messages to this worker have arrived, or count as lost. */
   async delivered(): Promise<void> {
     if (this.#inFlight === 0) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, DELIVERY_MS_MAX);
-    this.#onDelivered = resolve;
-    await promise;
-    clearTimeout(timer);
+    const delivery = new Promise<void>((resolve) => this.#onDelivered = resolve);
+    await withinOr(delivery, DELIVERY_MS_MAX, undefined);
   }
 
   async stop(): Promise<void> {

@@ -3,6 +3,7 @@
  * only the server's public API.
  */
 
+import { setTimeout as pause } from "node:timers/promises";
 import { ROOMS_PER_OWNER_MAX } from "../base/limits.ts";
 import type { Log } from "../base/log.ts";
 import { pick } from "../base/random.ts";
@@ -153,8 +154,4 @@ async function removeRoom({ server, roomId, token }: RoomCredentials): Promise<v
     body: JSON.stringify({ room_id: roomId, token }),
     signal: AbortSignal.timeout(ANSWER_MS_MAX),
   });
-}
-
-function pause(durationMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, durationMs));
 }

@@ -7,6 +7,12 @@ export function onAbort(signal: AbortSignal, react: () => void): Disposable {
   return { [Symbol.dispose]: () => signal.removeEventListener("abort", react) };
 }
 
+/** Calls `react` after `delayMs`, unless the result is disposed of first. */
+export function onTimeout(delayMs: number, react: () => void): Disposable {
+  const timer = setTimeout(react, delayMs);
+  return { [Symbol.dispose]: () => clearTimeout(timer) };
+}
+
 /** Like {@linkcode onAbort}, but also calls `end` after `limitMs`, and then sets `isLate`. */
 export function onDeadline(
   limitMs: number,
@@ -14,11 +20,10 @@ export function onDeadline(
   end: () => void,
 ): Disposable & { readonly isLate: boolean } {
   const deadline = Object.assign(new DisposableStack(), { isLate: false });
-  const timer = setTimeout(() => {
+  deadline.use(onTimeout(limitMs, () => {
     deadline.isLate = true;
     end();
-  }, limitMs);
-  deadline.defer(() => clearTimeout(timer));
+  }));
   deadline.use(onAbort(signal, end));
   return deadline;
 }
@@ -27,34 +32,34 @@ export function onDeadline(
  * Returns the result of `work`, unless the time runs out or `ended` is aborted first. A later
  * result is ignored.
  *
- * @throws {Error} With `message` after `limitMs`, or the reason of `ended`.
+ * @param late The message of the error after `limitMs`, or a function that then returns the error.
+ * @throws {Error} That error, or the reason of `ended`.
  */
 export async function within<T>(
   work: Promise<T>,
   limitMs: number,
-  message: string,
+  late: string | (() => Error),
   ended?: AbortSignal,
 ): Promise<T> {
-  const timeout = Promise.withResolvers<never>();
-  const timer = setTimeout(() => timeout.reject(new Error(message)), limitMs);
-  const end = () => timeout.reject(ended?.reason);
-  ended?.addEventListener("abort", end, { once: true });
-  if (ended?.aborted) end();
-  try {
-    return await Promise.race([work, timeout.promise]);
-  } finally {
-    clearTimeout(timer);
-    ended?.removeEventListener("abort", end);
-  }
+  const { promise, reject } = Promise.withResolvers<never>();
+  using _timer = onTimeout(
+    limitMs,
+    () => reject(typeof late === "string" ? new Error(late) : late()),
+  );
+  using _abort = ended && onAbort(ended, () => reject(ended.reason));
+  return await Promise.race([work, promise]);
 }
 
 /** Returns the result of `work`, or `fallback` if it takes longer than `limitMs`. */
 export async function withinOr<T>(work: Promise<T>, limitMs: number, fallback: T): Promise<T> {
   const timeout = Promise.withResolvers<T>();
-  const timer = setTimeout(() => timeout.resolve(fallback), limitMs);
-  try {
-    return await Promise.race([work, timeout.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
+  using _timer = onTimeout(limitMs, () => timeout.resolve(fallback));
+  return await Promise.race([work, timeout.promise]);
+}
+
+/** Returns the result of `work`. @throws The signal's reason, if it is aborted first. */
+export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  const { promise, reject } = Promise.withResolvers<never>();
+  using _abort = onAbort(signal, () => reject(signal.reason));
+  return await Promise.race([work, promise]);
 }

@@ -1,17 +1,13 @@
 /** Provides abortable sleeps. */
 
+import { onAbort, onTimeout } from "./deadline.ts";
+
 /** Resolves after `delayMs`, or as soon as `ended` is aborted. */
-export function pause(delayMs: number, ended: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      clearTimeout(timer);
-      ended.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = setTimeout(end, delayMs);
-    ended.addEventListener("abort", end, { once: true });
-    if (ended.aborted) end();
-  });
+export async function pause(delayMs: number, ended: AbortSignal): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  using _timer = onTimeout(delayMs, resolve);
+  using _abort = onAbort(ended, () => resolve());
+  await promise;
 }
 
 /** Waits for `delayMs`. @throws The signal's own reason, if it is aborted. */

@@ -39,6 +39,7 @@ const ENTRY_POINTS: Readonly<Record<string, readonly string[]>> = {
   "main.ts": ["lib/cli"],
   "mod.ts": ["lib/api", "lib/settings", "lib/base"],
   "signaling": [
+    "lib/os/deadline.ts",
     "lib/os/disk",
     "lib/os/platform",
     "lib/os/tls",
@@ -99,7 +100,7 @@ export function layerFault(importer: string, specifier: string): Fault | undefin
   if (target === "deno.json") return undefined;
   const to = layerOf(target);
   if (to === from) return folderFault(from, importer, target);
-  if (below.some((folder) => target.startsWith(`${folder}/`))) return undefined;
+  if (below.some((place) => target === place || target.startsWith(`${place}/`))) return undefined;
   if (SERVER_DOORS.includes(importer) && to === "signaling") return undefined;
   return {
     message: `${from} may not import ${target}`,

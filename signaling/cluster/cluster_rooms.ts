@@ -6,6 +6,7 @@ import { hex } from "@scure/base";
 import { z } from "zod";
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
 import { msBetween, SECOND_MS } from "../../lib/base/time.ts";
+import { within } from "../../lib/os/deadline.ts";
 import { type PresentMember, presentMemberSchema } from "../../lib/protocol/member/member_list.ts";
 import { isRevoked } from "../../lib/protocol/member/removal.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
@@ -21,7 +22,6 @@ import { CLOSE_CODE, type RoomsInput } from "../rooms/room_event.ts";
 import type { RoomsCounts } from "../rooms/rooms.ts";
 import { performNotice, type RoomDriver, type RoomDriverPorts } from "../socket/room_driver.ts";
 import type { Traffic } from "../socket/socket.ts";
-import { withDeadline } from "../store/deadline.ts";
 import { StoreUnavailable } from "../store/store.ts";
 import { ClusterSession, type ServerEffect } from "./cluster_session.ts";
 
@@ -234,14 +234,13 @@ class PendingRequests {
   async ask(count: number, send: (id: number) => void): Promise<unknown[]> {
     const id = ++this.#lastId;
     const answers: unknown[] = [];
-    const request = () =>
-      new Promise<unknown[]>((resolve) => {
-        this.#open.set(id, (answer) => answers.push(answer) === count && resolve(answers));
-        send(id);
-      });
+    const request = new Promise<unknown[]>((resolve) => {
+      this.#open.set(id, (answer) => answers.push(answer) === count && resolve(answers));
+      send(id);
+    });
     const text = `The cluster did not respond within ${REPLY_TIMEOUT_MS} ms`;
     const timeoutError = () => new StoreUnavailable(text, { retryAfterMs: REPLY_TIMEOUT_MS });
-    return await withDeadline(request, REPLY_TIMEOUT_MS, timeoutError).finally(() =>
+    return await within(request, REPLY_TIMEOUT_MS, timeoutError).finally(() =>
       this.#open.delete(id)
     );
   }

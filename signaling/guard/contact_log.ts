@@ -17,12 +17,12 @@ import {
   msBetween,
   unixSeconds,
 } from "../../lib/base/time.ts";
+import { within } from "../../lib/os/deadline.ts";
 import {
   type Contact,
   contactListSchema,
   mergeContacts,
 } from "../../lib/protocol/member/contact.ts";
-import { withDeadline } from "../store/deadline.ts";
 import type { Store } from "../store/store.ts";
 
 /** Lower: last contacts are more exact, and cost more writes. */
@@ -76,8 +76,11 @@ export class ContactLog {
 
   /** Waits for the writes, but no longer than `waitMs`. */
   async stop(waitMs: number): Promise<void> {
-    const late = new Error(`The store did not finish within ${waitMs} ms`);
-    await withDeadline(async () => await this.#writing, waitMs, () => late)
+    await within(
+      Promise.resolve(this.#writing),
+      waitMs,
+      `The store did not finish within ${waitMs} ms`,
+    )
       .catch((error: unknown) => this.#report(error));
     this.#waiting.clear();
   }

@@ -6,6 +6,7 @@
 import { type AddressInfo, connect, type Socket } from "node:net";
 import type { Server } from "node:http";
 import type { Log } from "../../lib/base/log.ts";
+import { withinOr } from "../../lib/os/deadline.ts";
 
 export interface PortOptions {
   readonly hostname: string;
@@ -124,17 +125,12 @@ function isAccepting(
   waitMs: number,
 ): Promise<boolean> {
   const connection = connect(at, () => connection.write(PROBE));
-  return new Promise((resolve) => {
-    const done = (isAnswered: boolean) => {
-      clearTimeout(timer);
-      connection.destroy();
-      resolve(isAnswered);
-    };
-    const timer = setTimeout(() => done(false), waitMs);
-    connection.once("data", () => done(true));
-    connection.once("close", () => done(true));
-    connection.once("error", (error) => done(!isRefused(error)));
+  const answer = new Promise<boolean>((resolve) => {
+    connection.once("data", () => resolve(true));
+    connection.once("close", () => resolve(true));
+    connection.once("error", (error) => resolve(!isRefused(error)));
   });
+  return withinOr(answer, waitMs, false).finally(() => connection.destroy());
 }
 
 async function startListening(server: Server, { hostname, port }: PortOptions): Promise<void> {

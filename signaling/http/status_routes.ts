@@ -3,6 +3,7 @@
 import type { Hono } from "hono";
 import { causeChain } from "../../lib/base/failure.ts";
 import { HOUR_MS, SECOND_MS } from "../../lib/base/time.ts";
+import { within } from "../../lib/os/deadline.ts";
 import { PROTOCOL_VERSION, SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import { orServerBusy } from "../guard/authority.ts";
 import { isLoopback } from "../guard/caller.ts";
@@ -10,7 +11,6 @@ import { HttpRefusal, retryAfter } from "../guard/http_refusal.ts";
 import { isOwnHost } from "../guard/cross_site.ts";
 import { countStoredRooms } from "../guard/deleted_rooms.ts";
 import { isSameSecret } from "../identity/credential.ts";
-import { withDeadline } from "../store/deadline.ts";
 import { StoreUnavailable } from "../store/store.ts";
 import type { AppPorts } from "./app_ports.ts";
 import { docsPage } from "./docs_page.ts";
@@ -49,7 +49,7 @@ export function addStatusRoutes(
   });
 
   app.get("/ready", async (c) => {
-    await orServerBusy(withDeadline(() => store.ping(), limits.readyMs, () => {
+    await orServerBusy(within(store.ping(), limits.readyMs, () => {
       return new StoreUnavailable(
         `The store did not respond within ${limits.readyMs} ms`,
         { retryAfterMs: limits.retryAfterMs },

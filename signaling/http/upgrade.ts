@@ -13,6 +13,7 @@ import { type WebSocket, WebSocketServer } from "ws";
 import { freeBuffer } from "../../lib/base/buffer.ts";
 import { SIGNAL_FRAME_BYTES_MAX } from "../../lib/base/limits.ts";
 import { instant } from "../../lib/base/time.ts";
+import { withinOr } from "../../lib/os/deadline.ts";
 import { identifyCaller } from "../guard/caller.ts";
 import { HttpRefusal, retryAfter, tooMany } from "../guard/http_refusal.ts";
 import type { SignalingLimits } from "../guard/limits.ts";
@@ -157,13 +158,7 @@ export class Upgrades {
   /** Resolves once every WebSocket has closed. Terminates the rest after `waitMs`. */
   async allClosed(waitMs: number): Promise<void> {
     if (this.#open.size > 0) {
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, waitMs);
-        this.#whenEmpty = () => {
-          clearTimeout(timer);
-          resolve();
-        };
-      });
+      await withinOr(new Promise<void>((resolve) => this.#whenEmpty = resolve), waitMs, undefined);
     }
     for (const transport of this.#open) transport.terminate();
     clearTimeout(this.#turnTimer);

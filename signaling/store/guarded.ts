@@ -9,7 +9,7 @@ import {
   msBetween,
   SECOND_MS,
 } from "../../lib/base/time.ts";
-import { withDeadline } from "./deadline.ts";
+import { within } from "../../lib/os/deadline.ts";
 import {
   type Renewal,
   type ServerHeartbeat,
@@ -164,7 +164,7 @@ export class GuardedStore implements Store {
   async #send<T>(request: () => Promise<T>, answerMs: number): Promise<T> {
     this.#inFlight++;
     try {
-      return await withDeadline(request, answerMs, () => {
+      return await within(request(), answerMs, () => {
         return new StoreUnavailable(
           `The store did not respond within ${answerMs} ms`,
           { retryAfterMs: this.#limits.pauseMs },

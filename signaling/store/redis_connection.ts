@@ -3,7 +3,7 @@
 import { createClient } from "@redis/client";
 import type { z } from "zod";
 import { SECOND_MS } from "../../lib/base/time.ts";
-import { withDeadline } from "./deadline.ts";
+import { within } from "../../lib/os/deadline.ts";
 import { StoreUnavailable } from "./store.ts";
 
 /** The prefix of all our keys and channels. */
@@ -85,7 +85,7 @@ export class RedisConnection {
     try {
       this.#closing.signal.throwIfAborted();
       const connected = this.#connected ??= this.#client.connect();
-      return await withDeadline(() => connected.then(use), RESPONSE_TIMEOUT_MS, onTimeout);
+      return await within(connected.then(use), RESPONSE_TIMEOUT_MS, onTimeout);
     } catch (cause) {
       throw this.#unavailable(cause);
     }

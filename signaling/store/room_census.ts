@@ -1,6 +1,7 @@
 /** Counts rooms from a recent listing, for a store in which each count would read every room. */
 
 import type { RoomId } from "../../lib/base/id.ts";
+import { withinOr } from "../../lib/os/deadline.ts";
 import type { StoredRoom } from "./store.ts";
 
 /** How long other servers' changes may go uncounted. Lower: more listings. */
@@ -36,9 +37,7 @@ export class RoomCensus {
   ): Promise<number> {
     if (Math.abs(nowSeconds - this.#refreshedAtSeconds) >= ageSecondsMax) {
       this.#refreshedAtSeconds = nowSeconds;
-      const waited = Promise.withResolvers<void>();
-      const timer = setTimeout(waited.resolve, REFRESH_WAIT_MS);
-      await Promise.race([this.refresh(), waited.promise]).finally(() => clearTimeout(timer));
+      await withinOr(this.refresh(), REFRESH_WAIT_MS, undefined);
     }
     return [...(this.#rooms ?? await this.refresh()).values()].filter((room) =>
       (room.expires_at ?? Infinity) > nowSeconds && (owner === undefined || room.owner === owner)

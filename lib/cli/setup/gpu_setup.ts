@@ -5,6 +5,7 @@ import { Failure } from "../../base/failure.ts";
 import { SLOTS_MAX } from "../../base/limits.ts";
 import type { Log } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { onTimeout } from "../../os/deadline.ts";
 import type { Config } from "../../settings/config.ts";
 import { findAppleGpu } from "../../worker/gpu/apple_gpu.ts";
 import { ANSWER_MS_MAX, type Gpu, type GpuReading } from "../../worker/gpu/gpu.ts";
@@ -140,15 +141,9 @@ function checkNumbering(
 /** Takes the inventory, and explains the wait if the driver is slow to start. */
 async function takeAnnouncedInventory(search: Search): Promise<GpuInventory> {
   const notice = "Waiting for the NVIDIA driver to start; persistence mode makes this faster";
-  const timer = setTimeout(
-    () => search.log.write("info", notice),
-    search.answerMsMax ?? ANSWER_MS_MAX,
-  );
-  try {
-    return await takeInventory(search);
-  } finally {
-    clearTimeout(timer);
-  }
+  const noticeMs = search.answerMsMax ?? ANSWER_MS_MAX;
+  using _notice = onTimeout(noticeMs, () => search.log.write("info", notice));
+  return await takeInventory(search);
 }
 
 /** Locks `wanted`. With `maySkip`, broken or locked GPUs are skipped as long as one remains. */

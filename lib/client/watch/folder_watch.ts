@@ -19,7 +19,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
-import { withinOr } from "../../os/deadline.ts";
+import { unlessAborted, withinOr } from "../../os/deadline.ts";
 import { HangGuard } from "../../os/disk/hang_guard.ts";
 import { type FolderMark, markFolder, requireMounted } from "../../os/mount_point.ts";
 import { pause } from "../../os/pause.ts";
@@ -120,12 +120,8 @@ export class FolderWatch {
    * @throws The signal's reason, when it is aborted. Submitted videos keep running.
    */
   async run(): Promise<never> {
-    const { signal } = this.#room;
-    const aborted = new Promise<never>((_, reject) =>
-      signal.addEventListener("abort", () => reject(signal.reason), { once: true })
-    );
     try {
-      return await Promise.race([this.#loop(), aborted]);
+      return await unlessAborted(this.#loop(), this.#room.signal);
     } finally {
       this.#ended.abort(new Error("The watch has ended"));
       await withinOr(Promise.all(this.#batches.keys()), END_MS, []);

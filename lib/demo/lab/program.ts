@@ -3,6 +3,7 @@
 import { channel } from "node:diagnostics_channel";
 import { addMs, msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
+import { withinOr } from "../../os/deadline.ts";
 import { variableKey } from "../../os/platform/environment.ts";
 import { type PipedChild, startPiped } from "../../os/platform/piped_child.ts";
 import { signalChild } from "../../os/platform/process_group.ts";
@@ -40,9 +41,9 @@ export class Program {
   readonly #child: PipedChild;
   readonly #lines: Line[] = [];
   readonly #text = { stdout: "", stderr: "" };
-  readonly #listeners = new Set<() => void>();
   readonly #read: Promise<unknown>;
   readonly #hasStdin: boolean;
+  #changed = Promise.withResolvers<void>();
   #ended = false;
 
   constructor({ args, env, cwd, bin, script, within = [] }: ProgramOptions) {
@@ -107,7 +108,7 @@ export class Program {
           `Process ${this.pid} did not print ${what} before ${why}\n${this.#outputTail()}`,
         );
       }
-      await this.#waitForChange(restMs);
+      await withinOr(this.#changed.promise, restMs, undefined);
     }
   }
 
@@ -125,7 +126,7 @@ export class Program {
           `Process ${this.pid} did not exit within ${limitMs} ms\n${this.#outputTail()}`,
         );
       }
-      await this.#waitForChange(restMs);
+      await withinOr(this.#changed.promise, restMs, undefined);
     }
     await this.#read;
     return await this.#child.status;
@@ -157,20 +158,9 @@ export class Program {
     return status;
   }
 
-  #waitForChange(limitMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const done = () => {
-        clearTimeout(timer);
-        this.#listeners.delete(done);
-        resolve();
-      };
-      const timer = setTimeout(done, limitMs);
-      this.#listeners.add(done);
-    });
-  }
-
   #notify(): void {
-    for (const listener of [...this.#listeners]) listener();
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
   }
 
   #outputTail(): string {

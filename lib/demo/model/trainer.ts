@@ -9,6 +9,7 @@ import { systemClock } from "../../os/clock.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { readJsonFile } from "../../os/json_file.ts";
+import { pause } from "../../os/pause.ts";
 import { newestCheckpoints } from "../../protocol/job/checkpoint.ts";
 import { readSamples, type Samples } from "../../sleap/labels/package_samples.ts";
 import { PackageRefused } from "../../sleap/labels/training_package.ts";
@@ -177,7 +178,7 @@ async function train(
         `val_loss=${valLoss.toPrecision(4)}`,
     );
     // Pause even without a delay, because signals are handled only when the event loop runs.
-    await pause(options.epochDelayMs ?? 0, stops);
+    await pause(options.epochDelayMs ?? 0, AbortSignal.any([stops.finish, stops.abandon]));
     if (stops.abandon.aborted) return ABANDONED;
   }
   await writeModel(options.output, {
@@ -221,21 +222,6 @@ function describe({ training, validation, isValidationTraining }: Split, data: S
     sentences.push(`Skipped ${data.skipped} with a different skeleton or no visible keypoints`);
   }
   return sentences.join("; ");
-}
-
-/** Yields to the event loop for `durationMs`, or until the training is stopped. */
-function pause(durationMs: number, { finish, abandon }: TrainerStops): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      clearTimeout(timer);
-      finish.removeEventListener("abort", end);
-      abandon.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = setTimeout(end, finish.aborted || abandon.aborted ? 0 : durationMs);
-    finish.addEventListener("abort", end);
-    abandon.addEventListener("abort", end);
-  });
 }
 
 /** Returns an error message for the first invalid option. */

@@ -4,6 +4,7 @@ import { request } from "node:https";
 import { type PeerCertificate, TLSSocket } from "node:tls";
 import { SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
+import { onDeadline } from "../../os/deadline.ts";
 import { isPortCertificate } from "../../os/tls/opportunistic_tls.ts";
 import { ProxyError } from "./proxy_tunnel.ts";
 import { ReverseProxyError } from "./reverse_proxy.ts";
@@ -126,8 +127,7 @@ async function readCertificate(
   if (signal.aborted) return undefined;
   const { promise, resolve } = Promise.withResolvers<PeerCertificate | undefined>();
   const giveUp = () => resolve(undefined);
-  const timer = setTimeout(giveUp, INSPECT_MS);
-  signal.addEventListener("abort", giveUp);
+  using _deadline = onDeadline(INSPECT_MS, signal, giveUp);
   const options = connectionOptions({ server: address.server }, signal, {
     rejectUnauthorized: false,
   });
@@ -140,11 +140,5 @@ async function readCertificate(
     resolve(socket instanceof TLSSocket ? socket.getPeerCertificate() : undefined);
   });
   sent.end();
-  try {
-    return await promise;
-  } finally {
-    clearTimeout(timer);
-    signal.removeEventListener("abort", giveUp);
-    sent.destroy();
-  }
+  return await promise.finally(() => sent.destroy());
 }

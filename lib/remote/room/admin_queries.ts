@@ -3,6 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { RequestId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { onAbort, withinOr } from "../../os/deadline.ts";
 import { newRequestId } from "../../os/random_ids.ts";
 import type { FromServer, ToServer } from "../../protocol/signal/signal_message.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
@@ -21,29 +22,20 @@ export class AdminQueries {
   }
 
   /** Queries the workers. Resolves with a failure if there is no usable reply. */
-  ask(filters: Filters, limitMs: number, signal: AbortSignal): Promise<WorkerList | Failure> {
+  async ask(filters: Filters, limitMs: number, signal: AbortSignal): Promise<WorkerList | Failure> {
     const request_id = newRequestId();
-    return new Promise((resolve) => {
-      const timer = setTimeout(
-        () =>
-          answer(
-            new Failure("protocol", `No admin worker responded within ${Math.round(limitMs)} ms`),
-          ),
-        limitMs,
-      );
-      const abort = () => answer(new Failure("protocol", "The request was cancelled"));
-      const answer = (value: WorkerList | Failure) => {
-        clearTimeout(timer);
-        signal.removeEventListener("abort", abort);
-        this.#waiting.delete(request_id);
-        resolve(value);
-      };
-      signal.addEventListener("abort", abort, { once: true });
-      this.#waiting.set(request_id, answer);
-      if (!this.#send({ type: "query_workers", request_id, filters })) {
-        answer(new Failure("server_unreachable", "Not connected to the signaling server"));
-      }
-    });
+    if (!this.#send({ type: "query_workers", request_id, filters })) {
+      return new Failure("server_unreachable", "Not connected to the signaling server");
+    }
+    const { promise, resolve } = Promise.withResolvers<WorkerList | Failure>();
+    this.#waiting.set(request_id, resolve);
+    using _abort = onAbort(
+      signal,
+      () => resolve(new Failure("protocol", "The request was cancelled")),
+    );
+    const late = `No admin worker responded within ${Math.round(limitMs)} ms`;
+    return await withinOr(promise, limitMs, new Failure("protocol", late))
+      .finally(() => this.#waiting.delete(request_id));
   }
 
   /** Handles the admin's reply. A late reply is ignored. */

@@ -9,6 +9,7 @@ import { systemTimers } from "../../net/link/system_timers.ts";
 import { allowanceAt } from "../../net/room/link_pacing.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { RoomMembership } from "../../net/room/room_membership.ts";
+import { onAbort, onTimeout } from "../../os/deadline.ts";
 import { newRequestId } from "../../os/random_ids.ts";
 import type { ServerReport, WorkerQueryMessage } from "../../protocol/link/directory_message.ts";
 import { readFromWorker } from "../../protocol/link/link_message.ts";
@@ -87,20 +88,13 @@ export class QueryLink implements AsyncDisposable {
     query: Omit<WorkerQueryMessage, "request_id">,
     { limitMs, signal }: { readonly limitMs: number; readonly signal: AbortSignal },
   ): Promise<QueryAnswer | Failure> {
-    const abort = () => this.#link.close("The connection is no longer needed");
-    const cancel = systemTimers.set(limitMs, () => this.#link.close("The worker did not answer"));
-    signal.addEventListener("abort", abort, { once: true });
-    if (signal.aborted) abort();
-    try {
-      await this.#opened.promise;
-      return this.#failure ?? await new Promise<QueryAnswer | Failure>((resolve) => {
-        this.#waiting.push(resolve);
-        sendToPeer(this.#link, { ...query, request_id: newRequestId() });
-      });
-    } finally {
-      signal.removeEventListener("abort", abort);
-      cancel();
-    }
+    using _timer = onTimeout(limitMs, () => this.#link.close("The worker did not answer"));
+    using _abort = onAbort(signal, () => this.#link.close("The connection is no longer needed"));
+    await this.#opened.promise;
+    return this.#failure ?? await new Promise<QueryAnswer | Failure>((resolve) => {
+      this.#waiting.push(resolve);
+      sendToPeer(this.#link, { ...query, request_id: newRequestId() });
+    });
   }
 
   [Symbol.asyncDispose](): Promise<void> {

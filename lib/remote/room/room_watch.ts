@@ -11,6 +11,7 @@ import { msBetween, SECOND_MS } from "../../base/time.ts";
 import type { BackendName, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import { loadAutomerge } from "../../net/room/automerge_module.ts";
 import { systemClock } from "../../os/clock.ts";
+import { unlessAborted } from "../../os/deadline.ts";
 import { pause } from "../../os/pause.ts";
 import { systemRandom } from "../../os/random_ids.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
@@ -135,11 +136,10 @@ export class RoomWatch {
     const tookMs = msBetween(startedAt, watchedAt);
     this.#options.hear({ type: "watching", worker, rtc, tookMs });
     this.#options.hear({ type: "changed" });
-    const failure = await Promise.race([watch.lost, aborted(this.#signal)]);
-    if (failure !== undefined && !this.#signal.aborted) {
-      this.#options.hear({ type: "lost", worker, reason: failure.message });
-      this.#options.hear({ type: "changed" });
-    }
+    const failure = await unlessAborted(watch.lost, this.#signal);
+    this.#signal.throwIfAborted();
+    this.#options.hear({ type: "lost", worker, reason: failure.message });
+    this.#options.hear({ type: "changed" });
     return msBetween(watchedAt, systemClock.now());
   }
 
@@ -182,11 +182,4 @@ export class RoomWatch {
     const last = wanted.filter((peerId) => peerId === former?.worker);
     return [...new Set([...others, ...last])];
   }
-}
-
-function aborted(signal: AbortSignal): Promise<undefined> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve(undefined);
-    signal.addEventListener("abort", () => resolve(undefined), { once: true });
-  });
 }

@@ -20,7 +20,7 @@ import type { RoomMembership } from "../../net/room/room_membership.ts";
 import { RoomMemory } from "../../net/room/room_memory.ts";
 import { SignalClient } from "../../net/room/signal_client.ts";
 import { systemClock } from "../../os/clock.ts";
-import { onAbort } from "../../os/deadline.ts";
+import { onAbort, onTimeout, unlessAborted } from "../../os/deadline.ts";
 import { randomName } from "../../os/random_ids.ts";
 import { type LinkSignal, signalOf } from "../../protocol/signal/link_signal.ts";
 import type { FromServer, RegisteredPeer, ToServer } from "../../protocol/signal/signal_message.ts";
@@ -187,8 +187,7 @@ export class Session {
   static async open(options: SessionOptions): Promise<Session> {
     const session = new Session(options);
     using _warning = warnIfSlow(options);
-    const abort = () => session.#registered.reject(options.signal.reason);
-    options.signal.addEventListener("abort", abort, { once: true });
+    using _abort = onAbort(options.signal, () => session.#registered.reject(options.signal.reason));
     try {
       options.signal.throwIfAborted();
       await session.#enter();
@@ -196,8 +195,6 @@ export class Session {
     } catch (error) {
       await session.close();
       throw error;
-    } finally {
-      options.signal.removeEventListener("abort", abort);
     }
   }
 
@@ -269,9 +266,7 @@ export class Session {
     const ended = AbortSignal.any([signal, this.#closed.signal]);
     ended.throwIfAborted();
     using _warning = warnIfSlow(this.#options);
-    const aborted = Promise.withResolvers<never>();
-    using _abort = onAbort(ended, () => aborted.reject(ended.reason));
-    await Promise.race([this.#registered.promise, aborted.promise]);
+    await unlessAborted(this.#registered.promise, ended);
   }
 
   get #isRegistered(): boolean {
@@ -565,11 +560,10 @@ function newPeerId(identity: PeerIdentity): PeerId {
 function warnIfSlow({ room, identity, log }: SessionOptions): Disposable {
   const text = `No response from ${room.server} yet, still trying. ` +
     "Check your network or VPN, or run `sleap-rtc doctor`.";
-  const timer = setTimeout(() => {
+  return onTimeout(SLOW_SERVER_MS, () => {
     // The server's answer may only be waiting behind our own transfer.
     if (lineOf(identity).isMoving) return;
     if (!claimSilenceNotice(identity, "server", systemClock.now())) return;
     log.write("warning", text, { event: "server_slow" });
-  }, SLOW_SERVER_MS);
-  return { [Symbol.dispose]: () => clearTimeout(timer) };
+  });
 }

@@ -10,6 +10,7 @@ import type { BackendName, LinkBackend } from "../../net/link/lifecycle/link.ts"
 import { rowOf } from "../../net/room/link_stats.ts";
 import { nodeSigner } from "../../net/room/node_signer.ts";
 import { systemClock } from "../../os/clock.ts";
+import { onAbort, onTimeout } from "../../os/deadline.ts";
 import { isSubscriberMessage } from "../../protocol/link/link_message.ts";
 import type { SubscriberMessage } from "../../protocol/link/watch_message.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
@@ -126,23 +127,17 @@ export class WorkerWatch {
       "worker_lost",
       `Timed out waiting for the room state from ${this.worker}`,
     );
-    const deadline = setTimeout(() => this.#caughtUp.resolve(late), SYNC_MS);
-    const abort = () => this.#caughtUp.resolve(undefined);
-    signal.addEventListener("abort", abort, { once: true });
+    using _timer = onTimeout(SYNC_MS, () => this.#caughtUp.resolve(late));
+    using _abort = onAbort(signal, () => this.#caughtUp.resolve(undefined));
     this.#timer = setInterval(() => this.#subscribe(), RENEW_MS);
     this.#subscribe();
     if (this.#options.measured !== undefined) {
       this.#linkTimer = setInterval(() => this.#askForLinks(), LINKS_EVERY_MS);
       this.#askForLinks();
     }
-    try {
-      const failure = await this.#caughtUp.promise;
-      signal.throwIfAborted();
-      if (failure !== undefined) throw failure;
-    } finally {
-      clearTimeout(deadline);
-      signal.removeEventListener("abort", abort);
-    }
+    const failure = await this.#caughtUp.promise;
+    signal.throwIfAborted();
+    if (failure !== undefined) throw failure;
   }
 
   #subscribe(): void {

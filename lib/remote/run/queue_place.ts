@@ -5,7 +5,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { LinkBackend } from "../../net/link/lifecycle/link.ts";
-import { onAbort } from "../../os/deadline.ts";
+import { unlessAborted } from "../../os/deadline.ts";
 import { freeSlotsOf } from "../../protocol/worker/gpu_fit.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
@@ -87,15 +87,13 @@ export class QueuePlace implements AsyncDisposable {
     hasChanged: (workers: readonly WorkerView[]) => boolean,
   ): Promise<WorkerView | undefined> {
     const { jobId, signal } = this.#options;
-    const aborted = Promise.withResolvers<void>();
-    using _abort = onAbort(signal, () => aborted.resolve());
     for (;;) {
       signal.throwIfAborted();
       const list = this.#watch.list({});
       const holder = holderOf(list, jobId);
       if (holder !== undefined || hasChanged(list.workers)) return holder;
-      const { promise } = this.#changed;
-      const refusal = await Promise.race([this.#refused.promise, promise, aborted.promise]);
+      const news = Promise.race([this.#refused.promise, this.#changed.promise]);
+      const refusal = await unlessAborted(news, signal);
       if (refusal instanceof Failure) throw refusal;
     }
   }

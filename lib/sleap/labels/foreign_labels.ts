@@ -7,6 +7,7 @@
 import { Worker } from "node:worker_threads";
 import { z } from "zod";
 import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
+import { withinOr } from "../../os/deadline.ts";
 import type { PathPair } from "../../text/path_translation.ts";
 import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { type VideoShape, videoShapeSchema } from "../../protocol/job/video_source.ts";
@@ -224,10 +225,7 @@ export class ForeignLabels implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#stops.size > 0) {
       for (const stop of this.#stops) Atomics.store(stop, 0, 1);
-      const overdue = Promise.withResolvers<void>();
-      const timer = setTimeout(overdue.resolve, STOP_MS);
-      await Promise.race([this.#lastAnswer, overdue.promise]);
-      clearTimeout(timer);
+      await withinOr(this.#lastAnswer, STOP_MS, undefined);
     }
     await this.#endThread();
   }

@@ -2,6 +2,7 @@
 
 import { errorMessage } from "../../base/error_message.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { within, withinOr } from "../../os/deadline.ts";
 import { signalGroup } from "../../os/platform/process_group.ts";
 import {
   COLD_ANSWER_MS_MAX,
@@ -137,16 +138,13 @@ export class NvidiaSmi implements GpuSource {
   async #query(query: readonly string[]): Promise<string> {
     const child = this.#start([...query, "--format=csv,noheader,nounits"]);
     const reader = child.stdout.getReader();
-    const late = Promise.withResolvers<never>();
-    const timer = setTimeout(() => {
-      const wanted = `${this.#path} did not respond within ${this.#answerMsMax / SECOND_MS} s`;
-      late.reject(new Error(`${wanted}; the driver may be frozen, check \`dmesg\``));
-    }, this.#answerMsMax);
+    const wanted = `${this.#path} did not respond within ${this.#answerMsMax / SECOND_MS} s`;
     try {
-      const [text, { code }] = await Promise.race([
+      const [text, { code }] = await within(
         Promise.all([readText(reader), child.status]),
-        late.promise,
-      ]);
+        this.#answerMsMax,
+        `${wanted}; the driver may be frozen, check \`dmesg\``,
+      );
       if (code === 0) return text;
       if (code === EXIT_NO_DEVICE) return "";
       const firstLine = text.trim().split("\n")[0] ?? "";
@@ -155,7 +153,6 @@ export class NvidiaSmi implements GpuSource {
         `${this.#path} exited with code ${code}: ${firstLine.slice(0, 200)}`,
       );
     } finally {
-      clearTimeout(timer);
       await endProcess(child, reader);
     }
   }
@@ -277,10 +274,7 @@ async function readText(reader: Reader): Promise<string> {
 async function endProcess(child: Deno.ChildProcess, reader: Reader): Promise<void> {
   signalGroup(child.pid, "SIGKILL");
   await reader.cancel();
-  const givenUp = Promise.withResolvers<void>();
-  const timer = setTimeout(() => givenUp.resolve(), END_MS_MAX);
-  await Promise.race([child.status, givenUp.promise]);
-  clearTimeout(timer);
+  await withinOr(child.status, END_MS_MAX, undefined);
   // A process stuck in the driver must not delay our own exit either.
   child.unref();
 }

@@ -2,6 +2,7 @@
 
 import { errorMessage } from "../../base/error_message.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { within } from "../../os/deadline.ts";
 
 // Without `nonblocking`, a hung driver would also stop the worker's heartbeats.
 const ASYNC_CALL = { result: "i32", nonblocking: true } as const;
@@ -131,21 +132,12 @@ export class NvmlLibrary {
   async ask(what: string, memory: readonly unknown[], call: Promise<number>): Promise<void> {
     this.#inFlight.add(memory);
     const returned = call.finally(() => this.#inFlight.delete(memory));
-    const late = Promise.withResolvers<never>();
-    const { answerMsMax } = this;
-    const timer = setTimeout(() => {
-      const seconds = answerMsMax / SECOND_MS;
-      const wanted = `NVML did not ${what} within ${seconds} s`;
-      this.#hang = new Error(`${wanted}; the driver may be frozen, check \`dmesg\``);
-      late.reject(this.#hang);
-    }, answerMsMax);
-    try {
-      const code = await Promise.race([returned, late.promise]);
-      if (code === 0) return;
-      throw new NvmlError(code, `NVML cannot ${what}: ${this.#nameOf(code)} (code ${code})`);
-    } finally {
-      clearTimeout(timer);
-    }
+    const wanted = `NVML did not ${what} within ${this.answerMsMax / SECOND_MS} s`;
+    const code = await within(returned, this.answerMsMax, () => {
+      return this.#hang = new Error(`${wanted}; the driver may be frozen, check \`dmesg\``);
+    });
+    if (code === 0) return;
+    throw new NvmlError(code, `NVML cannot ${what}: ${this.#nameOf(code)} (code ${code})`);
   }
 
   #nameOf(code: number): string {

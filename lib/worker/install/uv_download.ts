@@ -7,6 +7,7 @@ import { unescape } from "node:querystring";
 import { hideSecrets } from "../../base/text.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { onTimeout } from "../../os/deadline.ts";
 import { removeTree } from "../../os/folder_content.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
@@ -82,7 +83,7 @@ async function fetchWheel({ system, sha256, index, signal }: UvDownload): Promis
   const login = page.username && `${unescape(page.username)}:${unescape(page.password)}`;
   [page.username, page.password] = ["", ""];
   const late = new AbortController();
-  const timer = setTimeout(() => late.abort(new Error("the download timed out")), DOWNLOAD_MS);
+  using _timer = onTimeout(DOWNLOAD_MS, () => late.abort(new Error("the download timed out")));
   const get = async (url: URL, accept: string) => {
     const authorization = login && url.origin === page.origin &&
       { authorization: `Basic ${Buffer.from(login).toString("base64")}` };
@@ -93,18 +94,14 @@ async function fetchWheel({ system, sha256, index, signal }: UvDownload): Promis
     });
     return { url: response.url, body: await bodyOf(response) };
   };
-  try {
-    const listing = await get(page, "text/html");
-    const name = `uv-${UV_VERSION}-py3-none-${WHEEL_TAGS[system]}.whl`;
-    const link = [...listing.body.toString().matchAll(/href=["']([^"'#]+)/g)]
-      .map(([, link = ""]) => link.replaceAll("&amp;", "&")).find((link) => link.includes(name));
-    if (link === undefined) throw new Error(`the index does not list ${name}`);
-    const { body } = await get(new URL(link, listing.url), "*/*");
-    if (createHash("sha256").update(body).digest("hex") === sha256) return body;
-    throw new Error(`${name} has the wrong checksum`);
-  } finally {
-    clearTimeout(timer);
-  }
+  const listing = await get(page, "text/html");
+  const name = `uv-${UV_VERSION}-py3-none-${WHEEL_TAGS[system]}.whl`;
+  const link = [...listing.body.toString().matchAll(/href=["']([^"'#]+)/g)]
+    .map(([, link = ""]) => link.replaceAll("&amp;", "&")).find((link) => link.includes(name));
+  if (link === undefined) throw new Error(`the index does not list ${name}`);
+  const { body } = await get(new URL(link, listing.url), "*/*");
+  if (createHash("sha256").update(body).digest("hex") === sha256) return body;
+  throw new Error(`${name} has the wrong checksum`);
 }
 
 async function bodyOf({ ok, status, body }: Response): Promise<Buffer> {

@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { hideSecrets } from "../../base/text.ts";
 import { HOUR_MS, MINUTE_MS } from "../../base/time.ts";
+import { onAbort, onTimeout } from "../../os/deadline.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
 import { executablesOnPath } from "../../os/executable.ts";
 import { variableKey, type Variables, withVariables } from "../../os/platform/environment.ts";
@@ -114,21 +115,16 @@ export class Uv {
       ),
     );
     const kill = () => process.kill();
-    const timer = setTimeout(() => {
+    using _timer = onTimeout(limitMs, () => {
       lines.push("error: uv timed out");
       kill();
-    }, limitMs);
-    signal.addEventListener("abort", kill);
-    try {
-      const { code } = await process.status;
-      kill();
-      await reading;
-      signal.throwIfAborted();
-      return { isOk: code === 0, output: lines.join("\n"), lastError: lastErrorOf(lines, code) };
-    } finally {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", kill);
-    }
+    });
+    using _abort = onAbort(signal, kill);
+    const { code } = await process.status;
+    kill();
+    await reading;
+    signal.throwIfAborted();
+    return { isOk: code === 0, output: lines.join("\n"), lastError: lastErrorOf(lines, code) };
   }
 
   /** An older uv rejects the newest build as a value of `--torch-backend`. */

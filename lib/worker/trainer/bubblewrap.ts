@@ -2,6 +2,7 @@
 
 import { errorMessage } from "../../base/error_message.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { onTimeout } from "../../os/deadline.ts";
 import { findExecutable } from "../../os/executable.ts";
 
 const PROGRAM = "bwrap";
@@ -42,29 +43,25 @@ export async function tryBubblewrap(
   account?: Account,
 ): Promise<void> {
   const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), TRIAL_MS);
-  try {
-    const { success, stderr } = await new Deno.Command(path, {
-      args: [...args, path, "--version"],
-      clearEnv: true,
-      stdin: "null",
-      stdout: "null",
-      signal: late.signal,
-      ...account && { uid: account.uid, gid: account.gid, cwd: "/" },
-    }).output();
-    if (success) return;
-    const lastError = new TextDecoder().decode(stderr).trim().split("\n").at(-1);
-    // Linux refuses a new /proc while a mount covers part of the old one, as NVIDIA's runtime does.
-    const advice = lastError?.includes("mount proc")
-      ? "this container covers part of /proc, so run the worker outside it, or rely on the " +
-        "container alone with --sandbox off"
-      : "allow it to create user namespaces";
-    throw new Error(
-      `${lastError || `${PROGRAM} timed out`}; ${advice} (see docs/worker_deployment.md)`,
-    );
-  } finally {
-    clearTimeout(timer);
-  }
+  using _timer = onTimeout(TRIAL_MS, () => late.abort());
+  const { success, stderr } = await new Deno.Command(path, {
+    args: [...args, path, "--version"],
+    clearEnv: true,
+    stdin: "null",
+    stdout: "null",
+    signal: late.signal,
+    ...account && { uid: account.uid, gid: account.gid, cwd: "/" },
+  }).output();
+  if (success) return;
+  const lastError = new TextDecoder().decode(stderr).trim().split("\n").at(-1);
+  // Linux refuses a new /proc while a mount covers part of the old one, as NVIDIA's runtime does.
+  const advice = lastError?.includes("mount proc")
+    ? "this container covers part of /proc, so run the worker outside it, or rely on the " +
+      "container alone with --sandbox off"
+    : "allow it to create user namespaces";
+  throw new Error(
+    `${lastError || `${PROGRAM} timed out`}; ${advice} (see docs/worker_deployment.md)`,
+  );
 }
 
 /**

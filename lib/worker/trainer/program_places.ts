@@ -7,6 +7,7 @@ import { readlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { SECOND_MS } from "../../base/time.ts";
+import { onTimeout } from "../../os/deadline.ts";
 import { jointStamp } from "../../os/disk/file_stamp.ts";
 import { pathExists } from "../../os/disk/existence.ts";
 import {
@@ -149,23 +150,19 @@ async function pythonPaths(python: string, environment: ProcessVariables): Promi
 async function askPython(python: string, environment: ProcessVariables): Promise<string[]> {
   const { program, args } = await indirectStart(python, ["-c", INSTALLATION_FOLDERS]);
   const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), PYTHON_MS);
-  try {
-    const { stdout } = await new Deno.Command(program, {
-      args,
-      cwd: "/",
-      clearEnv: true,
-      env: environment,
-      stdin: "null",
-      stderr: "null",
-      signal: late.signal,
-    }).output();
-    const places = decodeJson(new TextDecoder().decode(stdout), placesSchema);
-    if (places.ok) return places.value;
-    throw new Error(`Cannot get the installation folders of ${python}: ${places.reason}`);
-  } finally {
-    clearTimeout(timer);
-  }
+  using _timer = onTimeout(PYTHON_MS, () => late.abort());
+  const { stdout } = await new Deno.Command(program, {
+    args,
+    cwd: "/",
+    clearEnv: true,
+    env: environment,
+    stdin: "null",
+    stderr: "null",
+    signal: late.signal,
+  }).output();
+  const places = decodeJson(new TextDecoder().decode(stdout), placesSchema);
+  if (places.ok) return places.value;
+  throw new Error(`Cannot get the installation folders of ${python}: ${places.reason}`);
 }
 
 /**

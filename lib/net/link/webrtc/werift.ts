@@ -5,6 +5,7 @@ import { errorMessage } from "../../../base/error_message.ts";
 import type { LinkId } from "../../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../../base/log.ts";
 import { SECOND_MS } from "../../../base/time.ts";
+import { withinOr } from "../../../os/deadline.ts";
 import type { LinkSignal } from "../../../protocol/signal/link_signal.ts";
 import {
   type Link,
@@ -236,15 +237,13 @@ class WeriftLink implements Link {
   async #shutDown(): Promise<void> {
     const channel = this.#channel;
     if (channel?.readyState === "open") {
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, LINGER_MS);
+      const closed = new Promise<void>((resolve) => {
         channel.stateChanged.subscribe((state) => {
-          if (state !== "closed") return;
-          clearTimeout(timer);
-          resolve();
+          if (state === "closed") resolve();
         });
-        channel.close();
       });
+      channel.close();
+      await withinOr(closed, LINGER_MS, undefined);
     }
     await this.#peer.close();
   }
