@@ -24,7 +24,7 @@ import { within } from "../lib/os/deadline.ts";
 import { Downtime, type DowntimePorts, HEARTBEAT_SECONDS } from "./downtime.ts";
 import type { Meter } from "./metrics/metric_event.ts";
 import type { LiveRooms } from "./socket/socket_hub.ts";
-import { CreditedStore } from "./store/credited.ts";
+import { creditedStore } from "./store/credited.ts";
 import {
   isExpiring,
   type LifetimeLimits,
@@ -83,7 +83,7 @@ export class Housekeeping {
     this.#ports = ports;
     this.#limits = limits;
     this.#downtime = new Downtime(ports, limits);
-    this.store = new CreditedStore(ports.store, () => this.#downtime.pendingOutage());
+    this.store = creditedStore(ports.store, () => this.#downtime.pendingOutage());
   }
 
   /** Starts whatever is due: renewals of the `occupied` rooms, a heartbeat, credits and a sweep. */

@@ -1,6 +1,5 @@
 /** Wraps a remote store with timeouts, a concurrency limit and a circuit breaker. */
 
-import type { RoomId } from "../../lib/base/id.ts";
 import {
   addMs,
   type Clock,
@@ -10,14 +9,8 @@ import {
   SECOND_MS,
 } from "../../lib/base/time.ts";
 import { within } from "../../lib/os/deadline.ts";
-import {
-  type Renewal,
-  type ServerHeartbeat,
-  type Store,
-  type StoredRoom,
-  StoreThrottled,
-  StoreUnavailable,
-} from "./store.ts";
+import { forwardingStore } from "./forwarding.ts";
+import { type Store, StoreThrottled, StoreUnavailable } from "./store.ts";
 
 export interface GuardLimits {
   /** Request timeout. Higher: a slow store is tolerated. Lower: callers get an error sooner. */
@@ -49,93 +42,32 @@ type State =
   | { readonly kind: "probing" };
 
 /** Rejects at once with {@linkcode StoreUnavailable} while the circuit is open. */
-export class GuardedStore implements Store {
-  readonly #inner: Store;
+export function guardedStore(
+  inner: Store,
+  clock: Pick<Clock, "now">,
+  limits: GuardLimits = GUARD_LIMITS,
+): Store {
+  const guard = new StoreGuard(clock, limits);
+  return {
+    ...forwardingStore(inner, (request) => guard.call(request)),
+    countRooms: (...args) => guard.scan(() => inner.countRooms(...args), limits.answerMs),
+    expiringRoomIds: (now) => guard.scan(() => inner.expiringRoomIds(now), limits.sweepMs),
+    sweepExpired: (now) => guard.scan(() => inner.sweepExpired(now), limits.sweepMs),
+  };
+}
+
+class StoreGuard {
   readonly #clock: Pick<Clock, "now">;
   readonly #limits: GuardLimits;
   #state: State = { kind: "answering", failures: 0 };
   #inFlight = 0;
 
-  constructor(inner: Store, clock: Pick<Clock, "now">, limits: GuardLimits = GUARD_LIMITS) {
-    this.#inner = inner;
+  constructor(clock: Pick<Clock, "now">, limits: GuardLimits) {
     this.#clock = clock;
     this.#limits = limits;
   }
 
-  createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
-    return this.#call(() => this.#inner.createRoom(room, nowSeconds));
-  }
-
-  findRoom(roomId: RoomId, nowSeconds: number): Promise<StoredRoom | undefined> {
-    return this.#call(() => this.#inner.findRoom(roomId, nowSeconds));
-  }
-
-  extendRoom(
-    roomId: RoomId,
-    renewal: Renewal,
-    nowSeconds: number,
-  ): Promise<StoredRoom | undefined> {
-    return this.#call(() => this.#inner.extendRoom(roomId, renewal, nowSeconds));
-  }
-
-  renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
-    return this.#call(() => this.#inner.renewRoom(roomId, renewal));
-  }
-
-  makePermanent(roomId: RoomId): Promise<boolean> {
-    return this.#call(() => this.#inner.makePermanent(roomId));
-  }
-
-  expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
-    return this.#scan(() => this.#inner.expiringRoomIds(nowSeconds), this.#limits.sweepMs);
-  }
-
-  readHeartbeat(): Promise<ServerHeartbeat | undefined> {
-    return this.#call(() => this.#inner.readHeartbeat());
-  }
-
-  writeHeartbeat(heartbeat: ServerHeartbeat): Promise<void> {
-    return this.#call(() => this.#inner.writeHeartbeat(heartbeat));
-  }
-
-  replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {
-    return this.#call(() => this.#inner.replaceMembers(roomId, members, before));
-  }
-
-  readContacts(roomId: RoomId): Promise<string | undefined> {
-    return this.#call(() => this.#inner.readContacts(roomId));
-  }
-
-  replaceContacts(roomId: RoomId, contacts: string, before: string): Promise<boolean> {
-    return this.#call(() => this.#inner.replaceContacts(roomId, contacts, before));
-  }
-
-  replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
-    return this.#call(() => this.#inner.replaceTokenHash(roomId, hash, key));
-  }
-
-  deleteRoom(roomId: RoomId): Promise<boolean> {
-    return this.#call(() => this.#inner.deleteRoom(roomId));
-  }
-
-  countRooms(nowSeconds: number, owner?: string, ageSecondsMax?: number): Promise<number> {
-    const count = () => this.#inner.countRooms(nowSeconds, owner, ageSecondsMax);
-    return this.#scan(count, this.#limits.answerMs);
-  }
-
-  sweepExpired(nowSeconds: number): Promise<number> {
-    return this.#scan(() => this.#inner.sweepExpired(nowSeconds), this.#limits.sweepMs);
-  }
-
-  ping(): Promise<void> {
-    return this.#call(() => this.#inner.ping());
-  }
-
-  close(): Promise<void> {
-    return this.#inner.close();
-  }
-
-  async #call<T>(request: () => Promise<T>): Promise<T> {
+  async call<T>(request: () => Promise<T>): Promise<T> {
     this.#admit();
     const isProbe = this.#state.kind === "pausing";
     if (isProbe) this.#state = { kind: "probing" };
@@ -156,7 +88,7 @@ export class GuardedStore implements Store {
    * Sends a request that may read every room. It can be slow in a healthy store, so it neither opens
    * the circuit nor serves as the trial request, during which all others are rejected.
    */
-  async #scan<T>(request: () => Promise<T>, answerMs: number): Promise<T> {
+  async scan<T>(request: () => Promise<T>, answerMs: number): Promise<T> {
     this.#admit();
     return await this.#send(request, answerMs);
   }

@@ -16,7 +16,7 @@ export type StoreChoice =
   | { readonly kind: "dynamodb" } & DynamoOptions;
 
 /**
- * Opens a store. Remote stores are wrapped in `GuardedStore`.
+ * Opens a store. Remote stores are wrapped in `guardedStore`.
  *
  * @throws {Error} If the store cannot be opened.
  */
@@ -33,13 +33,13 @@ export async function openStore(
     }
     case "redis": {
       const { RedisStore } = await import("./redis.ts");
-      const { GuardedStore } = await import("./guarded.ts");
-      return new GuardedStore(await RedisStore.open(choice.url, log), clock);
+      const { guardedStore } = await import("./guarded.ts");
+      return guardedStore(await RedisStore.open(choice.url, log), clock);
     }
     case "dynamodb": {
       const { DynamoStore } = await import("./dynamodb.ts");
-      const { GuardedStore } = await import("./guarded.ts");
-      return new GuardedStore(await DynamoStore.open(choice, log), clock);
+      const { guardedStore } = await import("./guarded.ts");
+      return guardedStore(await DynamoStore.open(choice, log), clock);
     }
   }
   return choice satisfies never;

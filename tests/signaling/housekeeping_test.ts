@@ -6,7 +6,7 @@ import { instant } from "../../lib/base/time.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { Housekeeping } from "../../signaling/housekeeping.ts";
 import { SILENT_METER } from "../../signaling/metrics/metric_event.ts";
-import { GuardedStore } from "../../signaling/store/guarded.ts";
+import { guardedStore } from "../../signaling/store/guarded.ts";
 import { MemoryStore } from "../../signaling/store/memory.ts";
 import { extend, isExpiring } from "../../signaling/store/room_lifetime.ts";
 import { type Store, type StoredRoom, UnreadableRoom } from "../../signaling/store/store.ts";
@@ -122,7 +122,7 @@ Deno.test("housekeeping: a hung sweep does not block shutdown", async () => {
 });
 
 Deno.test("housekeeping: extends more rooms than a guarded store accepts concurrently", async () => {
-  const store = new GuardedStore(new MemoryStore(), { now: () => instant(0) });
+  const store = guardedStore(new MemoryStore(), { now: () => instant(0) });
   await store.createRoom(ROOM, 100);
   const { housekeeping, rooms, log, dated } = housekeepingAt(150, store);
   for (let room = 0; room < 1_000; room++) housekeeping.renew(ROOM.room_id, rooms);

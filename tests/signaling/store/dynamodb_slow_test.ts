@@ -5,7 +5,7 @@ import { DynamoDBClient, GetItemCommand, PutItemCommand } from "@aws-sdk/client-
 import { instant } from "../../../lib/base/time.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { DynamoStore } from "../../../signaling/store/dynamodb.ts";
-import { GuardedStore } from "../../../signaling/store/guarded.ts";
+import { guardedStore } from "../../../signaling/store/guarded.ts";
 import { MembersFull, StoreUnavailable } from "../../../signaling/store/store.ts";
 import { testStore } from "../../support/contract/store_contract.ts";
 import { startDynalite, startWeather } from "./dynamo_stand_in.ts";
@@ -113,7 +113,7 @@ for (const bad of ["failing", "silent"] as const) {
     const { endpoint, stop } = await startDynalite();
     const weather = startWeather(endpoint);
     let now = 0;
-    const store = new GuardedStore(await openAt(weather.endpoint), { now: () => instant(now) });
+    const store = guardedStore(await openAt(weather.endpoint), { now: () => instant(now) });
     try {
       await store.createRoom(ROOM, 100);
       weather.become(bad);
@@ -250,7 +250,7 @@ Deno.test("store dynamodb: another program's table is refused, and its rows are 
 
 Deno.test("store dynamodb: a room that outgrows its item is no outage", async () => {
   const { endpoint, stop } = await startDynalite();
-  const store = new GuardedStore(await openAt(endpoint), { now: () => instant(0) });
+  const store = guardedStore(await openAt(endpoint), { now: () => instant(0) });
   try {
     await store.createRoom(ROOM, 100);
     for (let attempt = 0; attempt < 4; attempt++) {

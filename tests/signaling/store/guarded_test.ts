@@ -3,14 +3,14 @@
 import assert from "node:assert/strict";
 import { instant } from "../../../lib/base/time.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
-import { GUARD_LIMITS, GuardedStore } from "../../../signaling/store/guarded.ts";
+import { GUARD_LIMITS, guardedStore } from "../../../signaling/store/guarded.ts";
 import { MemoryStore } from "../../../signaling/store/memory.ts";
 import { StoreThrottled, StoreUnavailable } from "../../../signaling/store/store.ts";
 import { testStore } from "../../support/contract/store_contract.ts";
 
 testStore("guarded memory", () =>
   Promise.resolve({
-    store: new GuardedStore(new MemoryStore(), { now: () => instant(0) }),
+    store: guardedStore(new MemoryStore(), { now: () => instant(0) }),
     dispose: async () => {},
   }));
 
@@ -21,7 +21,7 @@ const down = () => Promise.reject(new StoreUnavailable("Down", { retryAfterMs: 1
 function guarded(limits: Partial<typeof GUARD_LIMITS> = {}) {
   const inner = new MemoryStore();
   const time = { now: 0 };
-  const store = new GuardedStore(inner, { now: () => instant(time.now) }, {
+  const store = guardedStore(inner, { now: () => instant(time.now) }, {
     ...GUARD_LIMITS,
     ...limits,
   });
