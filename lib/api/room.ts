@@ -354,7 +354,7 @@ export class Room implements PublicRoom {
       this.#planner.context.tell,
     );
     const { dryRun } = await import("../remote/run/dry_run.ts");
-    return await dryRun(prepared.request, { ...this.options, watch: () => {} });
+    return await dryRun(prepared.request, this.options);
   }
 
   /**

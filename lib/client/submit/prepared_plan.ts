@@ -265,7 +265,7 @@ async function requestWithVideos(
   videoNotes.forEach((note) => tell(note));
   const { inquireVideoSupport } = await import("../../remote/run/video_inquiry.ts");
   const { deliverVideos } = await import("../../planning/video_delivery.ts");
-  const room = await inquireVideoSupport(requestFor(job), { ...options, watch: () => {} });
+  const room = await inquireVideoSupport(requestFor(job), options);
   const ask = (sent: SentJob) => room.ask(requestFor(sent));
   const workerVideosDigest = await askWorkerVideoDigest(job, requestFor, options);
   const { signal } = options;

@@ -26,6 +26,6 @@ export async function askWorkerVideoDigest(
   const sent = await withUploads({ ...job, videos }, []);
   // A busy worker can answer too.
   const request = { ...requestFor(sent), isFresh: false, mayWait: true };
-  const { support, ask } = await inquireVideoSupport(request, { ...options, watch: () => {} });
+  const { support, ask } = await inquireVideoSupport(request, options);
   return support === "mounts" ? (await ask(request)).videoDigest : undefined;
 }

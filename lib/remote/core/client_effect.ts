@@ -8,7 +8,7 @@ import type { PhaseProgress } from "../../protocol/job/progress.ts";
 import type { Resumption } from "../../protocol/job/run.ts";
 import type { StageCode } from "../../protocol/job/stage_outcome.ts";
 import type { Epoch, JobFromClient } from "../../protocol/link/job_message.ts";
-import type { JobRefusedAnswer, JobSuitableAnswer } from "./job_requests.ts";
+import type { JobRefusedAnswer } from "./job_requests.ts";
 
 /** A progress event for the job's observer. */
 export type JobProgressEvent =
@@ -48,8 +48,6 @@ export type JobProgressEvent =
 export type ClientJobEnd =
   /** The operation has completed. */
   | { readonly type: "done" }
-  /** The worker would run the job. */
-  | { readonly type: "suitable"; readonly answer: JobSuitableAnswer }
   /** The worker is unreachable or refused, and has not started the job. Another may be tried. */
   | { readonly type: "rejected"; readonly cause: JobRefusedAnswer | Failure }
   /** The job or the link failed, or the client aborted. The job may have started. */

@@ -173,6 +173,7 @@ export class ClientJob {
 
   #onMessage(message: WorkerJobMessage, now: Instant): void {
     if (message.type === "job_peeked" || message.type === "job_model_stopping") return;
+    if (message.type === "job_suitable") return;
     if ("request_id" in message) return this.#onReply(message, now);
     if (!("job_id" in message) || message.job_id !== this.#options.jobId) return;
     if ("sequence" in message) return this.#onJobEvent(message, now);
@@ -201,8 +202,6 @@ export class ClientJob {
         this.#activity = { name: "sending" };
         this.#notify({ type: "leased", jobId: this.#options.jobId });
         return void this.#effects.push({ type: "send_inputs" });
-      case "job_suitable":
-        return this.#end({ type: "suitable", answer });
       case "job_following":
         this.#options.state.skipTo(answer.after_sequence);
         return this.#settle();
@@ -223,7 +222,6 @@ export class ClientJob {
         return this.#end(activity.name === "leaving" ? activity.end : { type: "failed", reason });
       }
       case "job_reserve":
-      case "job_inquire":
         return this.#endUnserved(refusal);
       case "job_follow":
       case "job_cancel":
@@ -409,8 +407,6 @@ function firstRequest(
         inputs: aim.inputs,
         ...(aim.minGpuMemoryMb !== undefined && { min_gpu_memory_mb: aim.minGpuMemoryMb }),
       };
-    case "inquire":
-      return { type: "job_inquire", spec: aim.spec, inputs: aim.inputs };
     case "follow":
       return { type: "job_follow", after_sequence };
     case "end":

@@ -19,6 +19,4 @@ export type JobOperation =
   /** Cancel or stop the job, and wait for its final event. */
   | { readonly type: "end"; readonly how: EndRequest }
   /** Download the results. */
-  | { readonly type: "fetch" }
-  /** Ask whether the worker would run the job. */
-  | { readonly type: "inquire"; readonly spec: JobSpec; readonly inputs: Manifest };
+  | { readonly type: "fetch" };

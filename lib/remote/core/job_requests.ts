@@ -7,13 +7,13 @@ import type { UnknownRequest } from "../../protocol/link/unknown_request.ts";
 /** A request that expects a reply. */
 export type ClientRequest = Extract<
   JobFromClient,
-  { type: "job_reserve" | "job_inquire" | "job_start" | "job_follow" | "job_cancel" | "job_stop" }
+  { type: "job_reserve" | "job_start" | "job_follow" | "job_cancel" | "job_stop" }
 >;
 /**
  * A reply. A successful `job_start` has none: the job's first event, `job_accepted`, confirms it.
  */
 export type Answer =
-  | Extract<JobFromWorker, { type: "job_lease" | "job_suitable" | "job_refused" | "job_following" }>
+  | Extract<JobFromWorker, { type: "job_lease" | "job_refused" | "job_following" }>
   | UnknownRequest;
 /** A worker's refusal, with its reason. */
 export type JobRefusedAnswer = Extract<JobFromWorker, { type: "job_refused" }>;

@@ -10,7 +10,6 @@ import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { JobRecords } from "../../results/job_records.ts";
 import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import { askEligibility, type EligibilityAnswer, lastingRefusal } from "./eligibility_check.ts";
-import type { SubmissionEvent } from "./event.ts";
 import { byCachedBytes, cachedInputBytes, previousWorkerOf } from "./input_holders.ts";
 import {
   addressedRequest,
@@ -53,7 +52,7 @@ export interface DryRun {
  */
 export async function dryRun(
   request: JobRequest,
-  options: LinkedOptions & { readonly jobsFolder: string; watch(event: SubmissionEvent): void },
+  options: LinkedOptions & { readonly jobsFolder: string },
 ): Promise<DryRun> {
   const own = await describeInputs(request, () => options.signal.throwIfAborted());
   const inputs = withExpectedInputs(own, request.after);

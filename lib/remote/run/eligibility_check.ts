@@ -18,7 +18,6 @@ import {
 } from "../../base/time.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { systemClock } from "../../os/clock.ts";
-import { newJobId } from "../../os/random_ids.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { type Manifest, manifestSchema } from "../../protocol/job/manifest.ts";
 import { decode } from "../../protocol/decoding/decode.ts";
@@ -27,12 +26,10 @@ import { poolOf } from "../../protocol/worker/pool.ts";
 import { NAMED_WORKERS_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobRefusedAnswer, JobSuitableAnswer } from "../core/job_requests.ts";
-import { JobState } from "../core/job_state.ts";
-import { driveJob } from "./job_driver.ts";
+import { WorkerClient, type WorkerReach } from "../room/worker_client.ts";
 import { eligibleWorkers } from "./queue_status.ts";
 import { refusalFailure, refusalOfAll, RefusedByWorkers } from "./refusal.ts";
 import { isTemporaryRefusal, type RunRefusal } from "./run_refusal.ts";
-import type { WorkerSessionParts } from "./worker_session.ts";
 
 /** Bytes reserved in a message for fields other than the job's specification and inputs. */
 const ENVELOPE_BYTES = 1_024;
@@ -64,7 +61,7 @@ export function requestFault(spec: JobSpec, inputs: Manifest): Failure | undefin
 }
 
 /** The job to check, and how to reach workers. */
-export interface EligibilityOptions extends WorkerSessionParts {
+export interface EligibilityOptions extends WorkerReach {
   readonly spec: JobSpec;
   readonly inputs: Manifest;
 }
@@ -85,18 +82,16 @@ export async function askEligibility(
   const { spec, inputs } = given;
   const fault = requestFault(spec, inputs);
   if (fault !== undefined) throw fault;
-  const end = await driveJob(worker, {
-    ...given,
-    // The links of an inquiry are not reported as the job's progress.
-    options: { ...given.options, watch: () => {} },
-    jobId: newJobId(),
-    aim: { type: "inquire", spec, inputs },
-    state: new JobState(),
-  });
-  // An unreachable worker is an answer, not an error, so that the others are still asked.
-  if (end.type === "rejected") return end.cause;
-  if (end.type === "suitable") return end.answer;
-  throw new Error(`${worker} answered a suitability check with the job state ${end.type}`);
+  given.options.signal.throwIfAborted();
+  try {
+    await using link = await WorkerClient.open(worker, given);
+    return await link.inquire(spec, inputs);
+  } catch (error) {
+    given.options.signal.throwIfAborted();
+    // An unreachable worker is an answer, not an error, so that the others are still asked.
+    if (error instanceof Failure && error.kind === "worker_lost") return error;
+    throw error;
+  }
 }
 
 /** Returns the refusal, unless the worker is only busy or closed for now. */

@@ -54,10 +54,6 @@ export async function followToEnd(
   const { jobId, log, options, record, records, state, ranOn = worker } = job;
   const recordWriter = new RecordWriter(records, state, { record, log });
   let isOurs = false;
-  const settled = async () => {
-    isOurs = true;
-    await job.settled?.();
-  };
   const watch = (event: SubmissionEvent) => {
     options.watch(event);
     if (isOurs) recordWriter.onEvent(systemClock.now());
@@ -67,7 +63,7 @@ export async function followToEnd(
     const end = await driveJob(worker, {
       ...job,
       options: { ...options, watch },
-      settled,
+      settled: () => isOurs = true,
       ...earlier,
       greeted: (hello) =>
         recordWriter.greeted(worker === ranOn ? hello : job.ranOnEntry ?? hello, ranOn),

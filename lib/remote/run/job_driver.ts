@@ -35,7 +35,7 @@ export interface DrivenJob extends WorkerSessionParts {
   /** Called when the inputs have arrived. The job does not start if it throws. */
   readonly uploaded?: () => void;
   /** Called once the worker has started the job, so that no other worker is needed. */
-  readonly settled?: () => Promise<void>;
+  readonly settled?: () => void;
   /** Called once the results are in place, even if the command was interrupted meanwhile. */
   readonly received?: (brought: DownloadedResults) => Promise<void>;
   /** Asked at the end. Returns whether the link is at rest, and the session's next job may use it. */
@@ -54,7 +54,7 @@ export interface DownloadedResults {
 export type DrivenEnd =
   /** `brought` is set if the operation downloaded results. */
   | { readonly type: "done"; readonly brought: DownloadedResults | undefined }
-  | Extract<ClientJobEnd, { type: "suitable" | "rejected" }>;
+  | Extract<ClientJobEnd, { type: "rejected" }>;
 
 /**
  * Runs, follows, stops or fetches a job on one worker.
@@ -76,7 +76,6 @@ export async function driveJob(worker: PeerId, job: DrivenJob): Promise<DrivenEn
       throw end.reason;
     case "done":
       return { type: "done", brought: driver.brought };
-    case "suitable":
     case "rejected":
       return end;
     default:
@@ -93,24 +92,21 @@ class JobDriver {
   readonly #worker: PeerId;
   readonly #parts: DrivenJob;
   readonly #job: ClientJob;
-  readonly #timers: Timers;
   readonly #pending = new Set<() => void>();
   readonly #inputs: ClientJobInput[] = [];
   readonly #ended = Promise.withResolvers<ClientJobEnd>();
   #isStepping = false;
   /** The chain of asynchronous effects, which run in sequence. Rejects if a cleanup fails. */
   #work = Promise.resolve();
-  #settled = Promise.resolve();
   /** Aborted when the current link is abandoned. Outcomes of its pending work are then ignored. */
   #linkAbort = new AbortController();
   #session: WorkerSession | undefined;
   #brought: DownloadedResults | undefined;
 
   constructor(worker: PeerId, parts: DrivenJob) {
-    const { aim, jobId, reattachMs = 0, state, timers = systemTimers } = parts;
+    const { aim, jobId, reattachMs = 0, state } = parts;
     this.#worker = worker;
     this.#parts = parts;
-    this.#timers = timers;
     this.#job = new ClientJob({ jobId, worker, aim, state, reattachMs, newRequestId });
   }
 
@@ -163,15 +159,14 @@ class JobDriver {
       case "close":
         return this.#close();
       case "settled":
-        if (settled !== undefined) this.#settled = this.#settle(settled);
-        return;
+        return settled?.();
       case "tell":
         return this.#notify(effect.event);
       case "wake":
         return this.#wake(effect.at, now);
       case "ended":
         for (const cancel of this.#pending) cancel();
-        return this.#ended.resolve(this.#awaitCleanup(effect.end));
+        return this.#ended.resolve(this.#work.then(() => effect.end));
     }
     effect satisfies never;
   }
@@ -238,26 +233,13 @@ class JobDriver {
     }
   }
 
-  async #settle(settled: () => Promise<void>): Promise<void> {
-    try {
-      await settled();
-    } catch (reason) {
-      this.push({ type: "given_up", reason });
-    }
-  }
-
   #wake(at: Instant, now: Instant): void {
-    const cancel = this.#timers.set(msBetween(now, at), () => {
+    const { timers = systemTimers } = this.#parts;
+    const cancel = timers.set(msBetween(now, at), () => {
       this.#pending.delete(cancel);
       this.push({ type: "woke", at });
     });
     this.#pending.add(cancel);
-  }
-
-  async #awaitCleanup(end: ClientJobEnd): Promise<ClientJobEnd> {
-    await this.#work;
-    await this.#settled;
-    return end;
   }
 }
 

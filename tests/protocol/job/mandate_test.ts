@@ -8,7 +8,7 @@ import { isMandated } from "../../../lib/protocol/job/mandate.ts";
 import { jobOfRunId, runIdOf, runNumberOf } from "../../../lib/protocol/job/run.ts";
 import { claimLine, claimsAbout, tagOf } from "../../../lib/protocol/job/run_claim.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
-import { ADA, ASK, BOB, INPUTS as inputs, ONE, TWO } from "../../worker/core/slot/slot_scene.ts";
+import { ADA, BOB, INPUTS as inputs, ONE, TWO } from "../../worker/core/slot/slot_scene.ts";
 import { DEPENDENT_SPEC, MEMBERS, MOVING_SPEC as spec, newRoom } from "./mandate_scene.ts";
 
 const { mandate } = spec.run;
@@ -56,12 +56,8 @@ Deno.test("a mandate with dependencies covers files in their folders, and no oth
   }
 });
 
-Deno.test("an inquiry carries no usable mandate, and a reservation all of it", () => {
-  const request = { request_id: ASK, job_id: ONE, spec, inputs };
-  const asked = redactMandate({ type: "job_inquire", ...request });
-  ok(!JSON.stringify(asked).includes(mandate.signature));
-  const reserve = { type: "job_reserve", ...request } as const;
-  deepEqual(redactMandate(reserve), reserve);
+Deno.test("an inquiry carries no usable mandate", () => {
+  ok(!JSON.stringify(redactMandate(spec)).includes(mandate.signature));
 });
 
 Deno.test("a claim cannot be forged, changed or repeated by another worker", () => {

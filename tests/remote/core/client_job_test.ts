@@ -53,7 +53,6 @@ Deno.test("client job: from reservation to downloaded results", () => {
 const LOST_UPLOAD = [...SENDING, "lost", "time"] as const;
 const LOST_START = [...STARTING, "lost", "time"] as const;
 const LOST_JOB = [...RUNNING, "lost", "time"] as const;
-const INQUIRE: JobOperation = { type: "inquire", spec: SPEC, inputs: INPUTS };
 const ASKED = ["started", "linked"] as const;
 const FETCHING = [...DONE, "folder held"] as const;
 
@@ -141,7 +140,6 @@ const STEPS: readonly (readonly [string, JobOperation, readonly Happening[], Hap
       "no results",
       "close, rejected: job_refused",
     ],
-    ["a worker would run it", INQUIRE, ASKED, "suitable", "close, suitable"],
   ];
 for (const [what, aim, before, happening, expected] of STEPS) {
   Deno.test(`client job: ${what}: ${expected}`, () => {

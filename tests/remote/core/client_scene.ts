@@ -41,7 +41,6 @@ const EVENTS = {
 /** The worker's answers to the latest request, by name. */
 const ANSWERS = {
   lease: { type: "job_lease", lease_ms: 15_000 },
-  suitable: { type: "job_suitable" },
   following: { type: "job_following" },
 } as const;
 
@@ -150,7 +149,7 @@ function line(effect: ClientJobEffect): string {
 }
 
 function endLine(end: ClientJobEnd): string {
-  if (end.type === "done" || end.type === "suitable") return end.type;
+  if (end.type === "done") return end.type;
   const why = end.type === "failed" ? end.reason : end.cause;
   if (why instanceof Failure) return `${end.type}: ${why.kind}`;
   return `${end.type}: ${

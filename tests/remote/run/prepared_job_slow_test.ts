@@ -288,7 +288,6 @@ test("a dry run reports the chosen worker and the objections, and uploads nothin
       jobsFolder: recordsOf({ folder }).folder,
       log: SILENT_LOG,
       signal: new AbortController().signal,
-      watch: () => {},
     });
   const spec: JobSpec = { ...SPEC, videos };
   const missing = await ask(spec);

@@ -181,7 +181,6 @@ test("a dry run predicts queueing exactly when the job would queue", async (scen
       jobsFolder: recordsOf({ folder }).folder,
       log: SILENT_LOG,
       signal: new AbortController().signal,
-      watch: () => {},
     });
   const { answers, chosen, queueStatus } = await ask(true);
   deepEqual([answers.map(({ refusal }) => refusal), chosen], [["is busy"], undefined]);

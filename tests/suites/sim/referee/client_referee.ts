@@ -179,7 +179,7 @@ export class ClientReferee {
 }
 
 function isLoss(end: ClientJobEnd): boolean {
-  if (end.type === "done" || end.type === "suitable") return false;
+  if (end.type === "done") return false;
   const why = end.type === "failed" ? end.reason : end.cause;
   return why instanceof Failure && why.kind === "worker_lost";
 }
