@@ -118,8 +118,7 @@ export class Housekeeping {
   renew(roomId: RoomId, rooms: Rooms): void {
     const { clock, random } = this.#ports;
     const { keepMs } = this.#limits;
-    const next = this.#renewals.get(roomId) ?? { atMs: 0, failures: 0 };
-    this.#renewals.set(roomId, next);
+    const next = this.#renewals.getOrInsert(roomId, { atMs: 0, failures: 0 });
     const dueIn = (delayMs: number) => next.atMs = clock.wallMs() + Math.min(keepMs, delayMs);
     dueIn(keepMs);
     this.#run("Could not extend a room's expiry", () =>

@@ -163,11 +163,8 @@ export class TaskStore {
     this.#written.add(id);
     const jobId = parentJobId(id);
     if (!defersFlush || header !== undefined) this.#urgent.add(jobId);
-    const lines = this.#unwritten.get(jobId) ?? new Map<JobId, z.infer<typeof lineSchema>>();
-    this.#unwritten.set(
-      jobId,
-      lines.set(id, { id, ...(header && { header }), ...lines.get(id), record }),
-    );
+    const lines = this.#unwritten.getOrInsert(jobId, new Map());
+    lines.set(id, { id, ...(header && { header }), ...lines.get(id), record });
   }
 
   /**

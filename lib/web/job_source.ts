@@ -50,11 +50,7 @@ export class JobSource {
     for await (const jobs of this.#room.watch({}, (note) => log.write("info", note))) {
       await this.#readBatches(jobs);
       yield (await this.#computer.withFlags(jobs, 0)).map((job) => {
-        const known = shown.get(job);
-        if (known !== undefined) return known;
-        const made = this.#shown(job);
-        shown.set(job, made);
-        return made;
+        return shown.getOrInsertComputed(job, () => this.#shown(job));
       });
     }
   }

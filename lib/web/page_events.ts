@@ -24,8 +24,7 @@ type EventText = readonly [PageEvent["kind"], string];
 /** The latest events, newest first. */
 export function pageEventsOf(room: ShownRoom, nameOf: NameOf): PageEvent[] {
   const { timeline, runs } = room;
-  const entries = merged.get(timeline) ?? mergeTimelines(timeline);
-  merged.set(timeline, entries);
+  const entries = merged.getOrInsertComputed(timeline, mergeTimelines);
   const elections = new Elections(nameOf);
   const seenAtMs = new Map<string, number>();
   const recorded = entries.flatMap((entry): PageEvent[] => {

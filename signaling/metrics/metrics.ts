@@ -301,8 +301,7 @@ export class Metrics implements Meter {
 }
 
 function add(byType: Map<string, Unreported>, type: string, bytes: number): void {
-  const found = byType.get(type);
-  if (found === undefined) return void byType.set(type, { count: 1, bytes });
+  const found = byType.getOrInsert(type, { count: 0, bytes: 0 });
   found.count++;
   found.bytes += bytes;
 }

@@ -103,8 +103,7 @@ export class SeatTable {
   abandoned(servers: ReadonlyMap<ServerId, unknown>, now: Instant): SeatRecord[] {
     return this.all.filter(({ place }) => {
       if (place.kind === "socket") return !servers.has(place.server);
-      const since = this.#movingSince.get(place) ?? now;
-      this.#movingSince.set(place, since);
+      const since = this.#movingSince.getOrInsert(place, now);
       return msBetween(since, now) >= MOVE_MS;
     });
   }

@@ -21,8 +21,7 @@ export class RelayShare {
    */
   take(roomId: RoomId, bytes: number, now: Instant): number {
     for (const [id, until] of this.#usedUntil) if (until <= now) this.#usedUntil.delete(id);
-    const from = this.#usedUntil.get(roomId) ?? now;
-    this.#usedUntil.set(roomId, from);
+    const from = this.#usedUntil.getOrInsert(roomId, now);
     const tookMs = bytes * this.#usedUntil.size / this.#bytesPerSecond * SECOND_MS;
     this.#usedUntil.set(roomId, addMs(from, tookMs));
     return Math.max(0, msBetween(now, addMs(from, tookMs)) - BURST_MS);

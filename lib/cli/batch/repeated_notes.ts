@@ -19,8 +19,7 @@ export class RepeatedNotes {
   /** Records a note about a video, and returns whether an earlier video had a note of this sort. */
   isRepeat(video: string, text: string, kind?: NoteKind): boolean {
     const summary = kind === undefined || kind === "detail" ? text : SUMMARIES[kind];
-    const known = this.#videos.get(summary) ?? { first: video, others: new Set() };
-    this.#videos.set(summary, known);
+    const known = this.#videos.getOrInsert(summary, { first: video, others: new Set() });
     if (known.first !== video) known.others.add(video);
     return known.first !== video;
   }

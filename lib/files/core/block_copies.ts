@@ -77,9 +77,8 @@ export class BlockCopies {
       const block = Math.floor((at + done) / BLOCK_BYTES);
       const atInBlock = at + done - block * BLOCK_BYTES;
       const length = Math.min(bytes - done, BLOCK_BYTES - atInBlock);
-      const copies = this.#blocks.get(block) ?? [];
+      const copies = this.#blocks.getOrInsert(block, []);
       copies.push({ at: atInBlock, bytes: length, source, sourceAt: sourceAt + done });
-      this.#blocks.set(block, copies);
       done += length;
     }
   }

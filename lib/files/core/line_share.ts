@@ -45,8 +45,11 @@ export class LineShare<Transfer> {
 
   /** Counts bytes that have crossed the line. A transfer joins with its first ones. */
   moved(transfer: Transfer, bytes: number): void {
-    const member = this.#members.get(transfer) ?? { bytes: 0, hasMoved: false, isHeld: false };
-    this.#members.set(transfer, member);
+    const member = this.#members.getOrInsert(transfer, {
+      bytes: 0,
+      hasMoved: false,
+      isHeld: false,
+    });
     member.bytes += bytes;
     this.#bytes += bytes;
   }

@@ -87,9 +87,7 @@ export class ReceiveState {
         continue;
       }
       this.#isTwin.add(index);
-      const twins = this.#twins.get(first);
-      if (twins === undefined) this.#twins.set(first, [index]);
-      else twins.push(index);
+      this.#twins.getOrInsert(first, []).push(index);
     }
   }
 

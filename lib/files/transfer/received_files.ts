@@ -155,10 +155,6 @@ export class ReceivedFiles {
   }
 
   #partOf(index: number, entry: FileEntry): PartFile {
-    const held = this.#parts.get(index);
-    if (held !== undefined) return held;
-    const part = PartFile.hold(this.#partsFolder, entry);
-    this.#parts.set(index, part);
-    return part;
+    return this.#parts.getOrInsertComputed(index, () => PartFile.hold(this.#partsFolder, entry));
   }
 }

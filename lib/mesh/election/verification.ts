@@ -35,9 +35,7 @@ export class Verification {
 
   /** Records a response, even an unsolicited one. */
   answered(peerId: PeerId): void {
-    const check = this.#checks.get(peerId);
-    if (check === undefined) this.#checks.set(peerId, { askedAt: FAR_PAST, answered: true });
-    else check.answered = true;
+    this.#checks.getOrInsert(peerId, { askedAt: FAR_PAST, answered: true }).answered = true;
   }
 
   /** Returns the candidates that timed out, and forgets their requests. */

@@ -173,9 +173,7 @@ export class Ledger {
   }
 
   #digestOf(day: number): string {
-    const digest = this.#digests.get(day) ?? digestOfRecords(this.signedOn(day));
-    this.#digests.set(day, digest);
-    return digest;
+    return this.#digests.getOrInsertComputed(day, () => digestOfRecords(this.signedOn(day)));
   }
 
   #changed(day: number): void {

@@ -122,9 +122,7 @@ export class ChangeLog {
     this.#signed.set(change.signature, change.change);
     this.#reach = Math.max(this.#reach, reach);
     for (const { id } of operations) this.#origins.set(id, info);
-    const sequences = this.#sequences.get(info.actor) ?? new Map<number, string>();
-    sequences.set(info.seq, info.hash);
-    this.#sequences.set(info.actor, sequences);
+    this.#sequences.getOrInsert(info.actor, new Map()).set(info.seq, info.hash);
   }
 
   /**

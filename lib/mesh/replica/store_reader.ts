@@ -50,15 +50,9 @@ export class StoreReader {
   }
 
   #fields(store: AutomergeStore, id: string): (readonly [string, TypedValue])[] {
-    const keys = this.#keys.get(id) ?? store.keys(id);
-    const values = this.#values.get(id) ?? new Map<string, TypedValue>();
-    this.#keys.set(id, keys);
-    this.#values.set(id, values);
-    return keys.map((key) => {
-      const value = values.get(key) ?? store.getWithType(id, key);
-      values.set(key, value);
-      return [key, value];
-    });
+    const values = this.#values.getOrInsert(id, new Map());
+    return this.#keys.getOrInsertComputed(id, () => store.keys(id))
+      .map((key) => [key, values.getOrInsertComputed(key, () => store.getWithType(id, key))]);
   }
 
   #readMap(store: AutomergeStore, id: string): unknown {

@@ -106,8 +106,10 @@ const decodedMetadata = new WeakMap<object, Decoded<Metadata>>();
 
 function metadataIn(stored: unknown): Metadata | undefined {
   if (typeof stored !== "object" || stored === null) return undefined;
-  const decoded = decodedMetadata.get(stored) ?? decode(stored, storedMetadataSchema());
-  decodedMetadata.set(stored, decoded);
+  const decoded = decodedMetadata.getOrInsertComputed(
+    stored,
+    () => decode(stored, storedMetadataSchema()),
+  );
   return decoded.ok ? decoded.value : undefined;
 }
 

@@ -209,8 +209,7 @@ export class WorkerRelay {
       create: (options) => {
         isTaken = true;
         const path = new RelayedLink(options, { link, stream, creditBytes, left });
-        const ends = this.#ends.get(link) ?? new Map<number, RelayedLink>();
-        this.#ends.set(link, ends.set(stream + 1, path));
+        this.#ends.getOrInsert(link, new Map()).set(stream + 1, path);
         return path;
       },
       dispose: () => {

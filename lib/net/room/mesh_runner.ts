@@ -181,7 +181,5 @@ export class MeshRunner {
 }
 
 function textOf(message: object, texts: Map<object, string>): string {
-  const text = texts.get(message) ?? JSON.stringify(message);
-  texts.set(message, text);
-  return text;
+  return texts.getOrInsertComputed(message, () => JSON.stringify(message));
 }

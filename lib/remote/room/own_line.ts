@@ -6,7 +6,5 @@ import type { PeerIdentity } from "../../settings/credentials.ts";
 const lines = new WeakMap<PeerIdentity, NetworkLine>();
 
 export function lineOf(identity: PeerIdentity): NetworkLine {
-  const line = lines.get(identity) ?? new NetworkLine();
-  lines.set(identity, line);
-  return line;
+  return lines.getOrInsertComputed(identity, () => new NetworkLine());
 }

@@ -88,9 +88,7 @@ export function queueStatuses(list: WorkerList): (jobId: JobId, needs: Needs) =>
   return (jobId, needs) => {
     if (listed.has(jobId)) return queueStatusOf(list, jobId, needs);
     const key = JSON.stringify(needs);
-    const status = shared.get(key) ?? queueStatusOf(list, jobId, needs);
-    shared.set(key, status);
-    return status;
+    return shared.getOrInsertComputed(key, () => queueStatusOf(list, jobId, needs));
   };
 }
 

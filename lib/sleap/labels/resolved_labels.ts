@@ -38,8 +38,7 @@ export async function writeResolved(
   const unused = new Map<string, number>();
   // The trainer must not open whatever the labels name on this machine.
   const placeholder = (file: string) => {
-    const number = unused.get(parentOf(file)) ?? unused.size;
-    unused.set(parentOf(file), number);
+    const number = unused.getOrInsert(parentOf(file), unused.size);
     return join(dirname(target), "unused", String(number), nameOf(file));
   };
   for (const { index, files, shape, paths } of videos) {

@@ -28,9 +28,7 @@ export function runnerJobOf(spec: JobSpec): RunnerJob {
     const known = RUNNERS.map(({ name }) => name).join(", ");
     throw new Error(`Unknown runner ${spec.runner} (available: ${known})`);
   }
-  const job = interpreted.get(spec) ?? runner.jobOf(spec);
-  interpreted.set(spec, job);
-  return job;
+  return interpreted.getOrInsertComputed(spec, () => runner.jobOf(spec));
 }
 
 /** Returns whether the paths of a job's results include a model of any runner. */

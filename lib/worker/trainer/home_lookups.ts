@@ -31,8 +31,7 @@ export class HomeLookups {
 
   /** While the home hangs, returns the last answer of `find`, or waits if there has been none. */
   async orLastKnown(path: string, find: Find): Promise<Paths> {
-    const answers = this.#answers.get(find) ?? new Map<string, Paths>();
-    this.#answers.set(find, answers);
+    const answers = this.#answers.getOrInsert(find, new Map());
     const answer = await this.#inTime(path, find) ?? answers.get(path) ?? await find(path);
     answers.set(path, answer);
     return answer;

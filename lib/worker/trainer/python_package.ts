@@ -129,9 +129,7 @@ export class PythonPackage {
       log.write("warning", `Cannot compile ${this.#root}, so jobs may start slower: ${fault}`);
     };
     const key = JSON.stringify([python, variables]);
-    const compilation = this.#compilations.get(key) ?? compile();
-    this.#compilations.set(key, compilation);
-    return compilation;
+    return this.#compilations.getOrInsertComputed(key, compile);
   }
 }
 

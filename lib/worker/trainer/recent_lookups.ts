@@ -26,8 +26,7 @@ export class RecentLookups {
     for (const [id, { at }] of this.#jobs) {
       if (msBetween(at, now) >= SHARED_MS) this.#jobs.delete(id);
     }
-    const recent = this.#jobs.get(job) ?? { at: now, found: new Map<string, Paths>() };
-    this.#jobs.set(job, recent);
+    const recent = this.#jobs.getOrInsert(job, { at: now, found: new Map() });
     return async (key, find) => {
       const text = JSON.stringify(key);
       const paths = recent.found.get(text) ?? await find();

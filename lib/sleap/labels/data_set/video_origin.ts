@@ -109,8 +109,7 @@ function textAt(file: File, name: string): string | undefined {
 
 /** The library throws if a name is missing. */
 function memberAt(file: File, name: string): unknown {
-  const top = topNames.get(file) ?? new Set(file.keys());
-  topNames.set(file, top);
+  const top = topNames.getOrInsertComputed(file, () => new Set(file.keys()));
   let member: unknown = file;
   let path = "";
   for (const part of name.split("/").filter(Boolean)) {

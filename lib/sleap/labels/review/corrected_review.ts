@@ -16,9 +16,8 @@ export async function halfCorrectedFrames(path: string): Promise<number | undefi
     const frames = new Map<number, { user: number; predicted: number }>();
     for (const [ids = [], types = []] of table?.slices("frame_id", "instance_type") ?? []) {
       ids.forEach((id, row) => {
-        const animals = frames.get(id) ?? { user: 0, predicted: 0 };
+        const animals = frames.getOrInsert(id, { user: 0, predicted: 0 });
         animals[types[row] === 1 ? "predicted" : "user"]++;
-        frames.set(id, animals);
       });
     }
     return [...frames.values()].filter(({ user, predicted }) => user > 0 && predicted > user)

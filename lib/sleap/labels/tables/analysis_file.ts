@@ -59,9 +59,7 @@ export class AnalysisFile implements Disposable {
     const chunk = Math.floor(frame / CHUNK_FRAMES);
     if (chunk !== this.#chunk || this.#used + this.#poseNumbers > PENDING_NUMBERS_MAX) this.flush();
     this.#chunk = chunk;
-    const poses = this.#pending.get(slot) ?? [];
-    poses.push({ frame, start: this.#used });
-    this.#pending.set(slot, poses);
+    this.#pending.getOrInsert(slot, []).push({ frame, start: this.#used });
     for (let value = 0; value < POINT_VALUES.length; value++) {
       for (let at = value; at < points.length; at += POINT_VALUES.length) {
         this.#numbers[this.#used++] = points[at] ?? NaN;

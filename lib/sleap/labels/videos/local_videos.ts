@@ -59,9 +59,7 @@ export async function findLocalVideos<Video extends LocalReference>(
   const finder = new FileFinder();
   const formerPaths = new Map<string, Promise<string | undefined>>();
   const formerPathOf = (labels: string) => {
-    const path = formerPaths.get(labels) ?? formerPath(labels);
-    formerPaths.set(labels, path);
-    return path;
+    return formerPaths.getOrInsertComputed(labels, formerPath);
   };
   const studyOf = memoized(tabledVideos);
   // A map cannot name a temporary folder, so an unpacked file is known as `project.zip/videos/a.mp4`.
@@ -198,9 +196,7 @@ class FileFinder {
           () => false,
           (error) => error instanceof Deno.errors.NotFound,
         ));
-    const isMissing = this.#missingFolders.get(folder) ?? look();
-    this.#missingFolders.set(folder, isMissing);
-    return isMissing;
+    return this.#missingFolders.getOrInsertComputed(folder, look);
   }
 }
 

@@ -44,11 +44,10 @@ export class PictureIndex<
 
   add(entry: Entry): void {
     const { file, picture } = entry;
-    for (const key of keysOf(picture)) append(this.#byKey, key, entry);
+    for (const key of keysOf(picture)) this.#byKey.getOrInsert(key, []).push(entry);
     const kind = [file, picture.isFound, picture.digest === undefined].join();
-    const group = this.#groups.get(kind) ?? { file, sample: picture, byName: new Map() };
-    this.#groups.set(kind, group);
-    append(group.byName, picture.name, this.#entries.push(entry) - 1);
+    const group = this.#groups.getOrInsert(kind, { file, sample: picture, byName: new Map() });
+    group.byName.getOrInsert(picture.name, []).push(this.#entries.push(entry) - 1);
   }
 
   /** @param ownFile The entries of this file do not match by their video's name alone. */
@@ -66,12 +65,6 @@ export class PictureIndex<
       return likeness === "different" ? [] : { entry, isCertain: likeness === "same" };
     });
   }
-}
-
-function append<Value>(lists: Map<string, Value[]>, key: string, value: Value): void {
-  const known = lists.get(key);
-  if (known === undefined) lists.set(key, [value]);
-  else known.push(value);
 }
 
 function keysOf({ places, digest }: PictureIdentity): readonly string[] {
