@@ -4,6 +4,7 @@
  */
 
 import { dirname, join } from "node:path";
+import pLimit from "p-limit";
 import { z } from "zod";
 import type { Sha256 } from "../base/id.ts";
 import { msBetween } from "../base/time.ts";
@@ -63,7 +64,7 @@ export class JobCopy {
   /** The value of {@linkcode sleptMs} when this process last saw the job's progress. */
   #sleptMs = -Infinity;
   #indexes: ReadonlyMap<Sha256, number> | undefined;
-  #writing: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
 
   constructor(
     folder: string,
@@ -251,12 +252,6 @@ export class JobCopy {
     for (const name of namesInSync(this.folder)) {
       if (names.includes(name)) await removeTree(join(this.folder, name));
     }
-  }
-
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#writing.then(work);
-    this.#writing = Promise.allSettled([done]);
-    return done;
   }
 }
 

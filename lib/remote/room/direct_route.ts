@@ -3,6 +3,7 @@
  * the server (docs/dev/connections.md#workers-first).
  */
 
+import pLimit from "p-limit";
 import { Failure } from "../../base/failure.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
@@ -53,7 +54,7 @@ export class DirectRoute implements AsyncDisposable {
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
   #link: QueryLink | undefined;
   /** Queries and closings of the link, one at a time. */
-  #turns: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
 
   constructor(options: DirectRouteOptions) {
     this.#options = options;
@@ -149,11 +150,5 @@ export class DirectRoute implements AsyncDisposable {
     const link = this.#link;
     this.#link = undefined;
     await link?.[Symbol.asyncDispose]();
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#turns.then(work);
-    this.#turns = Promise.allSettled([result]);
-    return result;
   }
 }
