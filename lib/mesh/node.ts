@@ -126,8 +126,6 @@ export class MeshNode {
       case "watched":
         if (!server.keepsRegistry) return subscribers.refuse(input.linkId, MESH_OFF);
         return subscribers.watch(input.linkId, input.peerId, input.heads, now);
-      case "unwatched":
-        return subscribers.unwatch(input.linkId);
       case "queue_joined": {
         const { linkId, peerId: client, pass, jobId, needs, wallMs } = input;
         return queue.join(linkId, { client, pass, jobId, needs, wallMs }, now);

@@ -68,8 +68,6 @@ export type Input =
     readonly peerId: PeerId;
     readonly heads: readonly string[];
   }
-  /** A client has ended its subscription. */
-  | { readonly type: "unwatched"; readonly linkId: LinkId }
   /** A watching client has queued a job. Idempotent. */
   | {
     readonly type: "queue_joined";

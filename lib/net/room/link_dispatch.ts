@@ -42,7 +42,6 @@ type RoomRequest = Extract<
       | "query_room"
       | "forget_workers"
       | "watch"
-      | "unwatch"
       | "queue_join"
       | "queue_leave";
   }
@@ -126,8 +125,6 @@ function inputOf(message: RoomRequest, { linkId, hello }: Sender, wallMs: number
       return { type: "forget_asked", peerIds: message.peer_ids };
     case "watch":
       return { type: "watched", linkId, peerId, heads: message.heads };
-    case "unwatch":
-      return { type: "unwatched", linkId };
     case "queue_join": {
       const { job_id: jobId, needs } = message;
       return { type: "queue_joined", linkId, peerId, pass, jobId, needs, wallMs };

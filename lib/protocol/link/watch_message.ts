@@ -48,8 +48,6 @@ export const watchFromClientSchema = z.discriminatedUnion("type", [
    * it expires.
    */
   z.object({ type: z.literal("watch"), heads: headsSchema }),
-  /** Ends the subscription. */
-  z.object({ type: z.literal("unwatch") }),
   /** Requests a `link_report`. Ignored if the last one was sent less than `LINK_QUERY_MS` ago. */
   z.object({ type: z.literal("link_query") }),
 ]);

@@ -177,19 +177,19 @@ Deno.test("a paused worker does not drop its subscribers when it resumes", () =>
   assert.ok(reportsIn(lab.news()).length > 0);
 });
 
-Deno.test("nothing is sent after a client unsubscribes or its link closes", () => {
-  for (const type of ["unwatched", "link_closed"] as const) {
-    using lab = new Lab();
-    const linkId = lab.watch("laptop");
-    const gone = type === "unwatched"
-      ? { type, linkId }
-      : { type, linkId, peerId: peer("laptop"), reason: "closed" };
-    lab.world.worker("w0").take(gone);
-    lab.news();
-    lab.world.worker("w0").work("busy", null);
-    lab.pass(2_000);
-    assert.deepEqual(lab.news(), [], type);
-  }
+Deno.test("nothing is sent after a client's link closes", () => {
+  using lab = new Lab();
+  const linkId = lab.watch("laptop");
+  lab.world.worker("w0").take({
+    type: "link_closed",
+    linkId,
+    peerId: peer("laptop"),
+    reason: "closed",
+  });
+  lab.news();
+  lab.world.worker("w0").work("busy", null);
+  lab.pass(2_000);
+  assert.deepEqual(lab.news(), []);
 });
 
 Deno.test("each client has one subscription, and their total is limited", () => {
@@ -237,7 +237,5 @@ Deno.test("transcript: watch", () => {
   lab.pass(100);
   transcript.note("The client says again that it watches, and what it has");
   lab.watch("laptop", lab.world.worker("w0").view.heads);
-  transcript.note("It watches no longer");
-  lab.world.worker("w0").take({ type: "unwatched", linkId: linkOf("laptop") });
   checkTranscript("mesh_watch", transcript);
 });

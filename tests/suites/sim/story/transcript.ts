@@ -84,8 +84,6 @@ export class Transcript {
         return `is ${input.slots.map(({ status }) => status).join(", ")} now`;
       case "metadata_changed":
         return "says something else of itself now";
-      case "unwatched":
-        return "is watched no longer";
       case "unknown_said":
         return "hears what another version says";
       case "query_answered":
