@@ -56,7 +56,7 @@ export function isCancellation(error: unknown): boolean {
 }
 
 /** Returns whether an error says that the connection to a worker was lost. */
-export function isWorkerLoss(error: unknown): boolean {
+export function isWorkerLoss(error: unknown): error is Failure & { readonly kind: "worker_lost" } {
   return error instanceof Failure && error.kind === "worker_lost";
 }
 

@@ -156,28 +156,24 @@ export class Lab {
     { mayServerAnswer = true } = {},
   ): Promise<void> {
     const wanted = workers.map(({ peerId }) => peerId).sort().join();
-    const session = await Session.open({
+    await using session = await Session.open({
       room: this.room,
       identity: this.identity,
       log: SILENT_LOG,
       signal,
     });
-    try {
-      const deadline = addMs(systemClock.now(), limitMs);
-      for (;;) {
-        signal.throwIfAborted();
-        const { list, via } = await session.discover({});
-        const living = list.workers.filter(({ alive }) => alive).map(({ peer_id }) => peer_id);
-        if (living.sort().join() === wanted && (via === "admin" || mayServerAnswer)) return;
-        if (systemClock.now() > deadline) {
-          throw new Error(
-            `The room listed ${living.join()} instead of ${wanted} after ${limitMs} ms`,
-          );
-        }
-        await new Promise((resolve) => setTimeout(resolve, LIST_POLL_MS));
+    const deadline = addMs(systemClock.now(), limitMs);
+    for (;;) {
+      signal.throwIfAborted();
+      const { list, via } = await session.discover({});
+      const living = list.workers.filter(({ alive }) => alive).map(({ peer_id }) => peer_id);
+      if (living.sort().join() === wanted && (via === "admin" || mayServerAnswer)) return;
+      if (systemClock.now() > deadline) {
+        throw new Error(
+          `The room listed ${living.join()} instead of ${wanted} after ${limitMs} ms`,
+        );
       }
-    } finally {
-      await session.close();
+      await new Promise((resolve) => setTimeout(resolve, LIST_POLL_MS));
     }
   }
 

@@ -13,10 +13,6 @@ export async function discoverWorkers(
   filters: Filters,
   options: Omit<SessionOptions, "room">,
 ): Promise<Discovery> {
-  const session = await Session.open({ room, ...options });
-  try {
-    return await session.discover(filters);
-  } finally {
-    await session.close();
-  }
+  await using session = await Session.open({ room, ...options });
+  return await session.discover(filters);
 }

@@ -84,7 +84,7 @@ export interface LinkListener {
   undeliverable(reason: string): void;
 }
 
-export class Session {
+export class Session implements AsyncDisposable {
   readonly peerId: PeerId;
   readonly incarnation: number;
   /** Our membership of the room, and the means to verify that of other peers. */
@@ -490,6 +490,10 @@ export class Session {
     await this.#relay.dispose();
     await (this.#directEnded ??= this.#direct?.[Symbol.asyncDispose]());
     await this.#signaling?.stop();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   #onMessage(message: FromServer): void {

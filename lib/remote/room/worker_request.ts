@@ -4,9 +4,10 @@ import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
-import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
+import type { Filters } from "../../protocol/worker/query.ts";
 import { type LinkedOptions, LinkedSession } from "./linked_session.ts";
 import { findNamedWorker } from "./named_worker.ts";
+import type { Discovery } from "./session.ts";
 import { WorkerClient } from "./worker_client.ts";
 import type { WorkerLinkOptions } from "./worker_link.ts";
 
@@ -14,17 +15,7 @@ import type { WorkerLinkOptions } from "./worker_link.ts";
 const TRIED_MAX = 8;
 
 /** A worker list that came directly from one worker. */
-export interface WorkerAnswer {
-  readonly list: WorkerList;
-  readonly via: "worker";
-  readonly worker: PeerId;
-  /** The time for the query, without the time to connect. */
-  readonly tookMs: number;
-  /** The room's display name, if it has one. */
-  readonly roomName: string | undefined;
-  /** Absent if the server has not stated it. */
-  readonly serverVersion: string | undefined;
-}
+export type WorkerAnswer = Discovery & { readonly via: "worker" };
 
 /**
  * Returns the room as the worker called `name` sees it, including its admin. Works even if the

@@ -3,7 +3,7 @@
  * check reserves no slot and uploads nothing.
  */
 
-import { Failure } from "../../base/failure.ts";
+import { Failure, isWorkerLoss } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { LINK_MESSAGE_BYTES_MAX } from "../../base/limits.ts";
 import {
@@ -89,7 +89,7 @@ export async function askEligibility(
   } catch (error) {
     given.options.signal.throwIfAborted();
     // An unreachable worker is an answer, not an error, so that the others are still asked.
-    if (error instanceof Failure && error.kind === "worker_lost") return error;
+    if (isWorkerLoss(error)) return error;
     throw error;
   }
 }

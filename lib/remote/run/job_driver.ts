@@ -3,7 +3,7 @@
  * decisions. All effects of one input are dispatched before the next input is handled.
  */
 
-import { Failure } from "../../base/failure.ts";
+import { isWorkerLoss } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { type Instant, msBetween } from "../../base/time.ts";
 import type { Timers } from "../../net/link/lifecycle/timers.ts";
@@ -244,16 +244,12 @@ class JobDriver {
 }
 
 function isLoss(end: ClientJobEnd): boolean {
-  if (end.type === "failed") return isWorkerLost(end.reason);
-  return end.type === "rejected" && isWorkerLost(end.cause);
-}
-
-function isWorkerLost(reason: unknown): reason is Failure {
-  return reason instanceof Failure && reason.kind === "worker_lost";
+  if (end.type === "failed") return isWorkerLoss(end.reason);
+  return end.type === "rejected" && isWorkerLoss(end.cause);
 }
 
 function faultOf(reason: unknown): ClientJobInput {
-  return isWorkerLost(reason) ? { type: "lost", failure: reason } : { type: "given_up", reason };
+  return isWorkerLoss(reason) ? { type: "lost", failure: reason } : { type: "given_up", reason };
 }
 
 function needed<T>(part: T | undefined, what: string): T {

@@ -248,7 +248,7 @@ async function describeFiles(
   for (const path of evenSample(rest, SAMPLED_FILES_MAX)) {
     fingerprints.push(await fingerprintFile(path));
   }
-  return { files, more: { files: rest.length, fingerprint: digestText(fingerprints.join()) } };
+  return { files, more: { files: rest.length, fingerprint: sha256OfText(fingerprints.join()) } };
 }
 
 /** Configurations are recorded by digest: the trainer saves their text in the model folder. */
@@ -264,10 +264,7 @@ function optionsOf(spec: JobSpec): Record<string, unknown> {
     Object.fromEntries(Object.entries(rest).filter(([name]) => !TRANSFER_FIELDS.includes(name))),
     options,
     Array.isArray(formats) && { export: formats.toSorted() },
-    first !== undefined && { config_sha256: [first, next].flat().map(String).map(digestText) },
+    first !== undefined &&
+      { config_sha256: [first, next].flat().map(String).map((text) => sha256OfText(text)) },
   );
-}
-
-function digestText(text: string): string {
-  return sha256OfText(text);
 }
