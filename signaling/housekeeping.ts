@@ -20,11 +20,11 @@ import {
   MINUTE_MS,
   SECOND_MS,
 } from "../lib/base/time.ts";
+import { within } from "../lib/os/deadline.ts";
 import { Downtime, type DowntimePorts, HEARTBEAT_SECONDS } from "./downtime.ts";
 import type { Meter } from "./metrics/metric_event.ts";
 import type { LiveRooms } from "./socket/socket_hub.ts";
-import { CreditedStore } from "./store/credited.ts";
-import { withDeadline } from "./store/deadline.ts";
+import { creditedStore } from "./store/credited.ts";
 import {
   isExpiring,
   type LifetimeLimits,
@@ -83,7 +83,7 @@ export class Housekeeping {
     this.#ports = ports;
     this.#limits = limits;
     this.#downtime = new Downtime(ports, limits);
-    this.store = new CreditedStore(ports.store, () => this.#downtime.pendingOutage());
+    this.store = creditedStore(ports.store, () => this.#downtime.pendingOutage());
   }
 
   /** Starts whatever is due: renewals of the `occupied` rooms, a heartbeat, credits and a sweep. */
@@ -118,8 +118,7 @@ export class Housekeeping {
   renew(roomId: RoomId, rooms: Rooms): void {
     const { clock, random } = this.#ports;
     const { keepMs } = this.#limits;
-    const next = this.#renewals.get(roomId) ?? { atMs: 0, failures: 0 };
-    this.#renewals.set(roomId, next);
+    const next = this.#renewals.getOrInsert(roomId, { atMs: 0, failures: 0 });
     const dueIn = (delayMs: number) => next.atMs = clock.wallMs() + Math.min(keepMs, delayMs);
     dueIn(keepMs);
     this.#run("Could not extend a room's expiry", () =>
@@ -148,9 +147,8 @@ export class Housekeeping {
 
   /** Waits for pending operations, but no longer than `waitMs`, since a sweep may take minutes. */
   async finished(waitMs: number): Promise<void> {
-    const late = new Error(`The store did not finish within ${waitMs} ms`);
-    const done = Promise.all(this.#running);
-    await withDeadline(() => done, waitMs, () => late).catch((error: unknown) =>
+    const late = `The store did not finish within ${waitMs} ms`;
+    await within(Promise.all(this.#running), waitMs, late).catch((error: unknown) =>
       this.#ports.log.write("warning", "Abandoned pending store operations", {
         error: causeChain(error),
       })
