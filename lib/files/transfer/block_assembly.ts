@@ -5,6 +5,9 @@ import { BLOCK_BYTES } from "../core/block.ts";
 import type { Piece } from "../core/block_copies.ts";
 import type { ReceiveState } from "../core/receive_state.ts";
 
+/** Smaller blocks get a buffer of their own size. Higher: more garbage from many files of that size. */
+const POOLED_BYTES_MIN = BLOCK_BYTES / 4;
+
 /** The received bytes of a block, which have not been verified yet. */
 export interface Block {
   /** Index of its file in the manifest. */
@@ -50,8 +53,8 @@ export class BlockAssembly {
     // A block that arrived in one message is not copied.
     if (at === 0 && isLast) return { ...place, bytes };
     // Many mostly copied blocks may wait for the disk at once, so allocate only what is sent of
-    // each.
-    this.#buffer ??= pieces === undefined
+    // each. The same goes for small files, or each video of a batch would cost a whole block.
+    this.#buffer ??= pieces === undefined && sentBytes >= POOLED_BYTES_MIN
       ? this.#spare.pop() ?? new Uint8Array(BLOCK_BYTES)
       : new Uint8Array(sentBytes);
     this.#buffer.set(bytes, at);

@@ -51,6 +51,14 @@ Deno.test("the memory of a block is used again once it is released, and not befo
   equal(block(2)?.bytes.buffer, first.bytes.buffer);
 });
 
+Deno.test("a small file that arrives in pieces takes no more memory than its size", () => {
+  const assembly = assemblyOf(3);
+  assembly.take(0, 0, new Uint8Array([1]));
+  const block = assembly.take(0, 1, new Uint8Array([2, 3]));
+  deepEqual(block?.bytes, new Uint8Array([1, 2, 3]));
+  equal(block?.bytes.buffer.byteLength, 3);
+});
+
 Deno.test("a piece that was not asked for is refused", () => {
   throws(() => assemblyOf(3).take(0, 1, new Uint8Array(1)), /instead of byte 0 of file 0/);
 });
