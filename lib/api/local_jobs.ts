@@ -25,8 +25,8 @@ import {
   findJob,
   localJobs,
   matchJobs,
-  type NamedJob,
   namedJob,
+  type RecordedJob,
 } from "../client/tasks/job_lookup.ts";
 import type { JobView } from "../client/view/task_view.ts";
 import type { ExportOptions, PublicModel, StudyExport } from "./contract.ts";
@@ -48,7 +48,7 @@ export class LocalJobs {
   }
 
   /** Returns the jobs that were submitted or followed here, newest first. */
-  list(): Promise<NamedJob[]> {
+  list(): Promise<RecordedJob[]> {
     return localJobs(this.#store, this.#warn);
   }
 
@@ -158,14 +158,10 @@ export class LocalJobs {
   ): Promise<JobId> {
     return findJob(
       text,
-      async () => {
-        const jobs = await this.list();
-        if (text !== undefined) return jobs;
-        const summaries = await this.#store.summaries(() => {});
-        return jobs.filter(({ jobId }) =>
-          !summaries.get(parentJobId(jobId))?.folders.some(isWorkPlace)
-        );
-      },
+      async () =>
+        (await this.list()).filter(({ submission }) =>
+          text !== undefined || !submission?.folders.some(isWorkPlace)
+        ),
       async () => (await roomJobs())?.map(namedJob),
     );
   }
@@ -180,13 +176,12 @@ export class LocalJobs {
     kind: "prediction" | "any",
   ): Promise<Partial<StudyOfFolder>> {
     const { lastJobOfStudy } = await import("../client/study/jobs_in_study.ts");
-    const summaries = await this.#store.summaries(() => {});
-    const jobs = (await this.list()).map(({ jobId }) => jobId).filter((id) => {
+    const jobs = (await this.list()).filter(({ submission }) => {
       // A job that was only followed here may be of any kind.
-      const { folders = [], singleFolder } = summaries.get(parentJobId(id)) ?? {};
+      const { folders = [], singleFolder } = submission ?? {};
       const isWanted = kind === "any" || singleFolder !== null || folders.length > 0;
       return isWanted && !folders.some(isWorkPlace);
-    });
+    }).map(({ jobId }) => jobId);
     return await lastJobOfStudy(folder, jobs, this.#store) ?? { job: jobs[0] };
   }
 

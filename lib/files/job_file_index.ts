@@ -3,9 +3,13 @@
 import { sep } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
+import { memoized } from "../base/memoized.ts";
 import { fileStampSync } from "../os/disk/file_stamp.ts";
 import { namesInSync } from "../os/folder_content.ts";
 import type { StampedCache } from "./stamped_cache.ts";
+
+/** Follows a job's ID in the name of its file. */
+export const JOB_FILE_ENDING = ".jsonl";
 
 /** The stamp of each job's file. One that has just changed has none. */
 export type JobStamps = ReadonlyMap<JobId, string | undefined>;
@@ -54,21 +58,26 @@ export function untilFolderChanges<Value>(folder: string, read: () => Value): ()
   };
 }
 
-/** Returns the current stamps of the files whose names are an ID and `ending`. */
-export function jobFileStamps(
-  folder: string,
-  ending: string,
-  ids = jobFileIds(folder, ending),
-): JobStamps {
+/** Returns the current stamps of the jobs' files in `folder`. */
+export function jobFileStamps(folder: string): JobStamps {
   const stamps = new Map<JobId, string | undefined>();
-  for (const id of ids) {
-    stamps.set(id, fileStampSync(folder + sep + id + ending));
+  for (const id of jobFileIds(folder)) {
+    stamps.set(id, fileStampSync(folder + sep + id + JOB_FILE_ENDING));
   }
   return stamps;
 }
 
 /** Returns the IDs in the names of those files. */
-export function jobFileIds(folder: string, ending: string): JobId[] {
-  return namesInSync(folder).filter((name) => name.endsWith(ending))
-    .map((name) => name.slice(0, -ending.length)).filter(isJobId);
+export function jobFileIds(folder: string): readonly JobId[] {
+  return listingOf(folder)();
 }
+
+/** Several parts of a command need the same listing, which is slow after thousands of jobs. */
+const listingOf = memoized((folder: string) =>
+  untilFolderChanges(
+    folder,
+    () =>
+      namesInSync(folder).filter((name) => name.endsWith(JOB_FILE_ENDING))
+        .map((name) => name.slice(0, -JOB_FILE_ENDING.length)).filter(isJobId),
+  )
+);

@@ -15,7 +15,7 @@ const FORMAT = cacheFormat("settled", z.number().or(z.literal("open")));
 export async function settledJobs(jobsFolder: string): Promise<Map<JobId, number>> {
   // An unreadable journal counts as unsettled. The keeper reports the error when it loads the job.
   const index = await indexJobFiles({
-    stamps: jobFileStamps(join(jobsFolder, "tasks"), ".jsonl"),
+    stamps: jobFileStamps(join(jobsFolder, "tasks")),
     cache: new StampedCache(jobsFolder, FORMAT),
     summarize(id) {
       const tasks = new TaskStore(jobsFolder, SILENT_LOG).read(id);

@@ -11,7 +11,7 @@ import type { JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { withSharedParts } from "../base/shared_parts.ts";
 import { type Instant, msBetween } from "../base/time.ts";
-import { jobFileIds } from "../files/job_file_index.ts";
+import { JOB_FILE_ENDING, jobFileIds } from "../files/job_file_index.ts";
 import { systemClock } from "../os/clock.ts";
 import { mayExistSync } from "../os/disk/existence.ts";
 import { readAtSync } from "../os/file_bytes.ts";
@@ -45,8 +45,6 @@ const lineSchema = z.object({
 });
 
 const nextLineSchema = compiledForMany(lineSchema);
-
-const JOURNAL_ENDING = ".jsonl";
 
 /** A task's record could not be written to the disk. */
 export class UnsavedRecord extends Error {}
@@ -114,8 +112,8 @@ export class TaskStore {
   }
 
   /** Returns the jobs that have a journal. */
-  jobIds(): JobId[] {
-    return jobFileIds(this.#journals, JOURNAL_ENDING);
+  jobIds(): readonly JobId[] {
+    return jobFileIds(this.#journals);
   }
 
   /** Returns the tasks of a job that have changed on disk since the last call. */
@@ -290,6 +288,6 @@ export class TaskStore {
   }
 
   #journalOf(jobId: JobId): string {
-    return join(this.#journals, `${jobId}${JOURNAL_ENDING}`);
+    return join(this.#journals, `${jobId}${JOB_FILE_ENDING}`);
   }
 }

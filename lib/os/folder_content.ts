@@ -39,8 +39,8 @@ export async function namesIn(folder: string, max = Infinity): Promise<string[]>
 
 /** Like {@linkcode namesIn}, at a fraction of the cost for a large folder on a local disk. */
 export function namesInSync(folder: string): string[] {
-  const entries = unlessMissingSync(() => Array.from(Deno.readDirSync(folder))) ?? [];
-  return entries.map(({ name }) => name).filter((name) => !isMetadataFile(name));
+  const names = unlessMissingSync(() => Array.from(Deno.readDirSync(folder), ({ name }) => name));
+  return (names ?? []).filter((name) => !isMetadataFile(name));
 }
 
 /** Like {@linkcode namesIn}, with the metadata, which takes up space too. */

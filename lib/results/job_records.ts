@@ -9,6 +9,7 @@ import type { JobId } from "../base/id.ts";
 import { memoized } from "../base/memoized.ts";
 import {
   indexJobFiles,
+  JOB_FILE_ENDING,
   jobFileIds,
   jobFileStamps,
   type JobStamps,
@@ -40,7 +41,6 @@ import {
 
 /** The folder of the records, within the folder of the jobs. */
 export const RECORDS_FOLDER = "records";
-const ENDING = ".jsonl";
 
 /** Of the records that stay in memory, besides the last one. Lower: a long list reads each several times. */
 const LOADED_BYTES_MAX = 8 * 1024 * 1024;
@@ -59,7 +59,6 @@ export class JobRecords {
   /** The folder of the jobs. */
   readonly folder: string;
   readonly #records: string;
-  readonly #ids: () => JobId[];
   readonly #stamps: () => JobStamps;
   readonly #stampReader: () => (jobId: JobId) => string | undefined;
   readonly #summaries: StampedCache<RecordSummary>;
@@ -71,11 +70,7 @@ export class JobRecords {
   constructor(jobsFolder: string) {
     this.folder = jobsFolder;
     this.#records = join(jobsFolder, RECORDS_FOLDER);
-    this.#ids = untilFolderChanges(this.#records, () => jobFileIds(this.#records, ENDING));
-    this.#stamps = untilFolderChanges(
-      this.#records,
-      () => jobFileStamps(this.#records, ENDING, this.#ids()),
-    );
+    this.#stamps = untilFolderChanges(this.#records, () => jobFileStamps(this.#records));
     this.#stampReader = untilFolderChanges(
       this.#records,
       () => memoized((id: JobId) => fileStampSync(this.#pathOf(id))),
@@ -150,7 +145,8 @@ export class JobRecords {
     onUnreadable: (reason: string) => void,
     isWanted: (jobId: JobId) => boolean,
   ): Generator<[JobId, JobNotes]> {
-    for (const jobId of new Set([...this.#convert().keys(), ...this.#ids()].filter(isWanted))) {
+    const ids = [...this.#convert().keys(), ...jobFileIds(this.#records)];
+    for (const jobId of new Set(ids.filter(isWanted))) {
       try {
         yield [jobId, this.read(jobId)];
       } catch (error) {
@@ -217,7 +213,7 @@ export class JobRecords {
   }
 
   #pathOf(jobId: JobId): string {
-    return join(this.#records, jobId + ENDING);
+    return join(this.#records, jobId + JOB_FILE_ENDING);
   }
 }
 

@@ -111,9 +111,7 @@ export class LocalStore {
   async summaries(onUnreadable: (reason: string) => void): Promise<Map<JobId, SubmissionSummary>> {
     const summaries = new Map<JobId, SubmissionSummary>();
     for (const [id, { submission: summary }] of await this.records.summaries(onUnreadable)) {
-      if (summary === null) continue;
-      const relocate = relocationOf(summary.moves);
-      summaries.set(id, relocate ? relocatedSummary(summary, relocate) : summary);
+      if (summary !== null) summaries.set(id, relocatedSummary(summary));
     }
     return summaries;
   }
@@ -148,7 +146,10 @@ export class LocalStore {
   }
 }
 
-function relocatedSummary(summary: SubmissionSummary, relocate: Relocation): SubmissionSummary {
+/** Returns a summary with the folders that its study was last found in. */
+export function relocatedSummary(summary: SubmissionSummary): SubmissionSummary {
+  const relocate = relocationOf(summary.moves);
+  if (relocate === undefined) return summary;
   return {
     ...summary,
     folders: summary.folders.map(relocate),

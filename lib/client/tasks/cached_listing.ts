@@ -108,7 +108,7 @@ function jobStamps({ keeper, store, options }: JobContext): Map<JobId, string> {
   const { peerId, membership: { pass } } = keeper.session;
   const reader = digest([SOFTWARE_VERSION, bindingIn(peerId), pass && shownPass(pass)]);
   const files = [
-    ...jobFileStamps(join(options.jobsFolder, "tasks"), ".jsonl"),
+    ...jobFileStamps(join(options.jobsFolder, "tasks")),
     ...store.records.stamps(),
   ];
   const stamps = new Map<JobId, string>();

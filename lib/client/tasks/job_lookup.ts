@@ -5,10 +5,11 @@ import { isJobId, type JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
+import type { SubmissionSummary } from "../../results/record_summary.ts";
 import { decodeNames } from "../../text/name_encoding.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import { recordedStatus } from "../local/core/local_state.ts";
-import type { LocalStore } from "../local/local_store.ts";
+import { type LocalStore, relocatedSummary } from "../local/local_store.ts";
 import { type StateLabel, stateLabel } from "../view/state_label.ts";
 import type { JobView, TaskView } from "../view/task_view.ts";
 
@@ -29,26 +30,35 @@ export interface NamedJob
   readonly standing: StateLabel | "submitted";
 }
 
-/** Returns the jobs that this computer has submitted or followed, newest first. */
+/** A job that this computer has submitted or followed. */
+export interface RecordedJob extends NamedJob {
+  readonly atMs: number;
+  /** Null if it was only followed. */
+  readonly submission: SubmissionSummary | null;
+}
+
+/** Returns this computer's jobs, newest first. */
 export async function localJobs(
   store: LocalStore,
   unread: (reason: string) => void,
-): Promise<NamedJob[]> {
-  const jobs = new Map<JobId, NamedJob & { readonly atMs: number }>();
-  for (const [id, { submission, runs }] of await store.records.summaries(unread)) {
-    if (submission !== null) {
+): Promise<RecordedJob[]> {
+  const jobs: RecordedJob[] = [];
+  for (const [id, summary] of await store.records.summaries(unread)) {
+    const submission = summary.submission && relocatedSummary(summary.submission);
+    const run = summary.runs.find(({ job_id }) => jobOfRunId(job_id) === id);
+    if (run !== undefined) {
+      const { job_id: jobId, run_name: runName } = run;
+      // A downloaded success is final, which spares the journals of a long history.
+      const isFinal = run.isDownloaded && run.standing === "done";
+      const standing = isFinal ? run.standing : recordedStatus(await store.tasks.read(id));
+      const atMs = submission?.submittedAtMs ?? run.started_at_ms;
+      jobs.push({ jobId, runName, isOurs: true, standing, atMs, submission });
+    } else if (submission !== null) {
       const { runName, submittedAtMs: atMs } = submission;
-      jobs.set(id, { jobId: id, runName, isOurs: true, atMs, standing: "submitted" });
+      jobs.push({ jobId: id, runName, isOurs: true, standing: "submitted", atMs, submission });
     }
-    const run = runs.find(({ job_id }) => jobOfRunId(job_id) === id);
-    if (run === undefined) continue;
-    // A downloaded success is final, which spares the journals of a long history.
-    const isFinal = run.isDownloaded && run.standing === "done";
-    const standing = isFinal ? run.standing : recordedStatus(await store.tasks.read(id));
-    const atMs = submission?.submittedAtMs ?? run.started_at_ms;
-    jobs.set(id, { jobId: run.job_id, runName: run.run_name, isOurs: true, standing, atMs });
   }
-  return [...jobs.values()].toSorted((one, other) => other.atMs - one.atMs);
+  return jobs.sort((one, other) => other.atMs - one.atMs);
 }
 
 /** Converts a listed job to a candidate. */

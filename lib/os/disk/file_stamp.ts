@@ -20,7 +20,8 @@ export function stampOf(
   if (mtime === null) return undefined;
   const times = [mtime.getTime(), (ctime ?? mtime).getTime()];
   const isRecent = (ms: number) => Math.abs(nowMs - ms) <= STAMP_TICK_MS;
-  return times.some(isRecent) ? undefined : `${size} ${times[0]} ${times[1]} ${ino}`;
+  // A template would keep its parts alive, which makes thousands of stamps costly to collect.
+  return times.some(isRecent) ? undefined : [size, ...times, String(ino)].join(" ");
 }
 
 /** Returns the stamp of a path. It has none if it cannot be examined, which its reader will report. */
