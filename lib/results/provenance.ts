@@ -244,7 +244,7 @@ async function originOf(folder: string, files: readonly FileEntry[]): Promise<{ 
   const { borrowResultReader } = await import("../sleap/labels/result_reader.ts");
   await using reader = borrowResultReader();
   try {
-    const { origin } = await reader.labels.outline(join(folder, predictions.path));
+    const origin = await reader.labels.origin(join(folder, predictions.path));
     return origin === null ? {} : { origin };
   } catch (error) {
     if (error instanceof LabelsRefused) return {};

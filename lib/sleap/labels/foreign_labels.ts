@@ -170,6 +170,10 @@ export class ForeignLabels implements AsyncDisposable {
     return await this.#ask({ type: "outline", file }, poseOutlineSchema);
   }
 
+  async origin(file: string): Promise<PoseOutline["origin"]> {
+    return await this.#ask({ type: "origin", file }, z.string().nullable());
+  }
+
   /** Returns the export formats in which releases up to 0.7.0 have lost poses of `file`. */
   async lossyFormats(file: string): Promise<string[]> {
     return await this.#ask({ type: "lossy_formats", file }, z.array(z.string()));

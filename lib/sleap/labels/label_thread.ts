@@ -7,7 +7,7 @@ import type { PhaseCount } from "../../protocol/job/progress.ts";
 import { thinnedCounts } from "../runner/thinned_counts.ts";
 import { type PathPair, pathTranslator } from "../../text/path_translation.ts";
 import type { ReviewQuery, SuggestionQuery } from "./review/review_source.ts";
-import { readOutline } from "./pose_outline.ts";
+import { readOrigin, readOutline } from "./pose_outline.ts";
 import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions, readPoses } from "./prediction_preview.ts";
 import type { PoseRange } from "./preview_schema.ts";
@@ -32,6 +32,8 @@ export type LabelQuery =
   | { readonly type: "videos"; readonly files: readonly string[] }
   /** The body parts of `file`, and the rate and length of its first video. */
   | { readonly type: "outline"; readonly file: string }
+  /** What identifies the run that made `file`. */
+  | { readonly type: "origin"; readonly file: string }
   /** The formats in which earlier releases have lost poses of `file`. */
   | { readonly type: "lossy_formats"; readonly file: string }
   /** Write a table of `file`. */
@@ -96,6 +98,8 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await forEach(query.files, listVideos);
     case "outline":
       return await readOutline(query.file);
+    case "origin":
+      return await readOrigin(query.file);
     case "lossy_formats":
       return await (await import("./tables/compat/lossy_formats.ts")).readLossyFormats(query.file);
     case "write_table": {

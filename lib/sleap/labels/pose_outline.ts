@@ -33,6 +33,11 @@ export async function readOutline(path: string): Promise<PoseOutline> {
   });
 }
 
+/** Returns only the outline's origin, which costs far less. @throws {LabelsRefused} Likewise. */
+export function readOrigin(path: string): Promise<PoseOutline["origin"]> {
+  return withLabelsFile(path, "r", (file) => originOf(storedProvenance(file)).origin);
+}
+
 /** A video of unknown length reaches at least to its last frame with poses. */
 function isSparse(frames: LabelTable | undefined, videoFrames: number | null): boolean {
   if (frames === undefined) return true;
