@@ -71,8 +71,8 @@ const notesSchema = z.object({
   /** Why its last download could not be saved. Null once another has begun. */
   refusal: z.string().nullable().exactOptional(),
   sighting: sightingSchema.exactOptional(),
-  /** The ID of each folder that has got a proofreading copy of its results, by absolute path. */
-  reviews: z.record(z.string(), z.string()).exactOptional(),
+  /** The folders that have got a proofreading copy, with their IDs and its source. Paths are absolute. */
+  reviews: z.record(z.string(), z.object({ id: z.string(), source: z.string() })).exactOptional(),
   /** Only under the job's own ID. The first move that contains a path applies to it. */
   moves: folderMovesSchema.exactOptional(),
   /** Whether a watch has yet to add it to its quality table. */

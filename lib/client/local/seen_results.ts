@@ -16,20 +16,21 @@ export function taskNotesIn(records: JobRecords): (task: JobId) => TaskNotes | u
 }
 
 /**
- * Records that a folder has proofreading copies of the results of these tasks.
+ * Records that a folder has proofreading copies.
  *
+ * @param sources The predictions that were copied, by their task.
  * @throws {Error} If the disk fails.
  */
 export function saveReview(
   records: JobRecords,
-  tasks: Iterable<JobId>,
-  review: { readonly folder: string; readonly id: string },
+  { folder, id }: { readonly folder: string; readonly id: string },
+  sources: ReadonlyMap<JobId, string>,
 ): void {
   const notesOf = taskNotesIn(records);
-  records.add([...tasks].flatMap((id) => {
-    const known = notesOf(id)?.reviews;
-    if (known?.[review.folder] === review.id) return [];
-    return { id, reviews: { ...known, [review.folder]: review.id } };
+  records.add([...sources].flatMap(([task, source]) => {
+    const known = notesOf(task)?.reviews;
+    if (known?.[folder]?.id === id && known[folder].source === source) return [];
+    return { id: task, reviews: { ...known, [folder]: { id, source } } };
   }));
 }
 

@@ -49,8 +49,8 @@ export class CopyWriter implements AsyncDisposable {
   readonly #records = new Map<string, CopyRecord>();
   /** The folders of the predictions that have a copy here. */
   readonly #sources = new Set<string>();
-  /** The tasks that have made those predictions. */
-  readonly #tasks = new Set<JobId>();
+  /** Those predictions, by the task that has made them. */
+  readonly #byTask = new Map<JobId, string>();
   readonly #warn: (warning: string) => void;
 
   /** @param warn Is told if the predictions' folder is read-only. */
@@ -126,13 +126,13 @@ export class CopyWriter implements AsyncDisposable {
         },
       );
     }
-    saveReview(known.records, this.#tasks, { folder, id });
+    saveReview(known.records, { folder, id }, this.#byTask);
   }
 
   #addSource(video: RecordingView, predictions: string): void {
     if (video.predictions !== undefined) this.#sources.add(dirname(predictions));
     const task = taskOf(video.run.job);
-    if (task !== undefined) this.#tasks.add(task);
+    if (task !== undefined) this.#byTask.set(task, predictions);
   }
 
   /** @param base The file that the copy was made from, if that is known. */

@@ -207,17 +207,26 @@ class StudyRecords {
     this.missingFolders.push(...missing.values());
   }
 
-  /** Returns the ID and path of each folder into which this computer has copied the study's results. */
+  /**
+   * Returns the ID and path of each folder into which this computer has copied the study's results. A
+   * review belongs to another copy of the study if that still has the predictions that it was made from.
+   */
   async #reviewsMadeHere(): Promise<(readonly [string, string])[]> {
     const notesOf = taskNotesIn(this.#disk.known.records);
+    const tasksOutside = memoized(async (folder: string) => {
+      const isOwn = this.folders.has(await this.#asWalked(folder));
+      const results = isOwn ? [] : await resultsIn(this.#disk, folder, []);
+      return new Set(results.map(({ job }) => taskOf(job)));
+    });
     const reviews = new Map<string, string>();
     for (const { path, job, state } of this.results) {
       const task = state === "current" && this.folders.has(dirname(path)) && taskOf(job);
-      const folders = task && notesOf(task)?.reviews || {};
-      for (const [folder, id] of Object.entries(folders)) reviews.set(id, folder);
-    }
-    for (const [id, folder] of reviews) {
-      if (await this.#servesOtherStudy(folder)) reviews.delete(id);
+      if (!task) continue;
+      for (const [folder, { id, source }] of Object.entries(notesOf(task)?.reviews ?? {})) {
+        const isOfOther = (await tasksOutside(dirname(source))).has(task) &&
+          (await this.#disk.file(source)).state !== "absent";
+        if (!isOfOther) reviews.set(id, folder);
+      }
     }
     return [...reviews];
   }
