@@ -176,7 +176,8 @@ export function batchNotice(
 function studyWarnings(videos: readonly BatchVideoView[]): string[] {
   const [first, ...others] = videos.filter(({ studyWarning }) => studyWarning);
   if (first === undefined) return [];
-  const more = others.length === 0 ? "" : ` (and ${count(others.length, "more video")})`;
+  // The others may have another cause.
+  const more = others.length === 0 ? "" : ` (one of ${others.length + 1} videos to export again)`;
   return [`${cleanText(first.name)}${more}: ${first.studyWarning}`];
 }
 

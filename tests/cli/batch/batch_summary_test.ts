@@ -144,6 +144,20 @@ Deno.test("a warning or failure of many videos is one line, and JSON still lists
   deepEqual([warnings.length, warnings[11]], [14, `11.mp4: ${smaller}`]);
 });
 
+Deno.test("a conflict is not ascribed to the videos whose tables are only stale", () => {
+  const videos = ["has two versions", "a.csv is stale"].map((studyWarning, at) =>
+    video(`${at}.mp4`, {
+      state: "succeeded",
+      found: TWO_FLIES,
+      studyWarning,
+      warnings: [studyWarning],
+    })
+  );
+  const io = fakeIo();
+  printBatchSummary(videos, io);
+  deepEqual(io.errLines, ["0.mp4 (one of 2 videos to export again): has two versions"]);
+});
+
 Deno.test("a person sees relative paths, and a log and a notification absolute ones", () => {
   const predictions = resolve("out", "a.slp");
   const videos = [video("a.mp4", { state: "succeeded", found: TWO_FLIES, predictions })];
