@@ -26,7 +26,7 @@ import {
   localJobs,
   matchJobs,
   namedJob,
-  type RecordedJob,
+  type OwnJob,
 } from "../client/tasks/job_lookup.ts";
 import type { JobView } from "../client/view/task_view.ts";
 import type { ExportOptions, PublicModel, StudyExport } from "./contract.ts";
@@ -48,7 +48,7 @@ export class LocalJobs {
   }
 
   /** Returns the jobs that were submitted or followed here, newest first. */
-  list(): Promise<RecordedJob[]> {
+  list(): Promise<OwnJob[]> {
     return localJobs(this.#store, this.#warn);
   }
 

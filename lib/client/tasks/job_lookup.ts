@@ -31,7 +31,7 @@ export interface NamedJob
 }
 
 /** A job that this computer has submitted or followed. */
-export interface RecordedJob extends NamedJob {
+export interface OwnJob extends NamedJob {
   readonly atMs: number;
   /** Null if it was only followed. */
   readonly submission: SubmissionSummary | null;
@@ -41,8 +41,8 @@ export interface RecordedJob extends NamedJob {
 export async function localJobs(
   store: LocalStore,
   unread: (reason: string) => void,
-): Promise<RecordedJob[]> {
-  const jobs: RecordedJob[] = [];
+): Promise<OwnJob[]> {
+  const jobs: OwnJob[] = [];
   for (const [id, summary] of await store.records.summaries(unread)) {
     const submission = summary.submission && relocatedSummary(summary.submission);
     const run = summary.runs.find(({ job_id }) => jobOfRunId(job_id) === id);

@@ -27,6 +27,7 @@ Deno.test("lab day: the seeds that pin past faults keep their days", () => {
       "4209fec9",
       "813ef67d",
       "2cb7d0c2",
+      "a15551ce",
       "4e630182",
       "b589caec",
     ],
