@@ -111,7 +111,7 @@ export class InputCheck {
 /** Returns whether a file has the content that its manifest entry names. */
 export async function hasDigest(
   path: string,
-  entry: FileEntry,
+  entry: Pick<FileEntry, "sha256">,
   signal?: AbortSignal,
 ): Promise<boolean> {
   if (await blankedContentWith(entry.sha256, path) !== undefined) return true;

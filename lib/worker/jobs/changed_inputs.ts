@@ -13,15 +13,25 @@ import { within } from "../../os/deadline.ts";
 import { unlessMissing } from "../../os/folder_content.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { readJsonFileSync } from "../../os/json_file.ts";
-import type { FileEntry } from "../../protocol/job/manifest.ts";
+import { sha256Schema } from "../../protocol/name/name.ts";
 
 /** The deadline for one file. Higher: a hung mount holds up a finished run for longer. */
 const ANSWER_MS = 5 * SECOND_MS;
 /** A file, because a run outlives a restart of its worker. */
 const VERSIONS_NAME = "linked_inputs.json";
-const versionsSchema = z.array(
-  z.object({ path: z.string(), name: z.string().optional(), version: z.string() }),
-);
+const versionsSchema = z.array(z.object({
+  path: z.string(),
+  name: z.string().optional(),
+  version: z.string(),
+  /** Only of the worker's own copies. */
+  sha256: sha256Schema.optional(),
+}));
+
+/** Why a run's results cannot be trusted. */
+export interface ChangedInputs {
+  readonly reason: string;
+  readonly place: "mount" | "worker";
+}
 
 type InputFolder = Pick<JobFolder, "path" | "inputs" | "manifest">;
 
@@ -37,9 +47,11 @@ export async function recordInputVersions(
   mayEditUploads: boolean,
 ): Promise<void> {
   const { files = [], origins = [] } = await folder.manifest() ?? {};
-  const inputs = files
-    .filter((file) => !mayEditUploads || isOnMount(file, folder))
-    .map(({ path }) => ({ path, name: originalPath(path, origins) ?? path }));
+  const inputs = files.flatMap(({ path, shared, sha256 }) => {
+    const name = originalPath(path, origins) ?? path;
+    if (shared && Deno.lstatSync(join(folder.inputs, path)).isSymlink) return { path, name };
+    return mayEditUploads ? [] : { path, name, sha256 };
+  });
   const versions = await mapInGroups([...inputs, ...videos], async (file) => {
     const version = await versionOf(resolve(folder.inputs, file.path));
     return version === undefined ? [] : { ...file, version };
@@ -54,33 +66,32 @@ export async function recordInputVersions(
  *
  * @throws {Error} If a file cannot be read.
  */
-export async function changedInputsFault(folder: InputFolder): Promise<string | undefined> {
+export async function changedInputsFault(folder: InputFolder): Promise<ChangedInputs | undefined> {
   const file = join(folder.path, VERSIONS_NAME);
   const recorded = readJsonFileSync(file, versionsSchema, file) ?? [];
-  const touched = await mapInGroups(recorded, async ({ path, name = path, version }) => {
-    const reading = versionOf(resolve(folder.inputs, path));
+  const touched = await mapInGroups(recorded, async (input) => {
+    const reading = versionOf(resolve(folder.inputs, input.path));
     const now = await within(reading, ANSWER_MS, "a disk is not responding");
-    return now === undefined || now === version ? [] : { path, name };
+    return now === undefined || now === input.version ? [] : input;
   });
   const onMounts: string[] = [];
-  for (const { path, name } of touched.flat()) {
-    const entry = (await folder.manifest())?.files.find((one) => one.path === path);
-    if (entry === undefined || isOnMount(entry, folder)) onMounts.push(name);
+  let damaged: string | undefined;
+  for (const { path, name = path, sha256 } of touched.flat()) {
+    if (sha256 === undefined) onMounts.push(name);
     // The cache has a link to the same file, and renews its time at each use.
-    else if (!await hasDigest(join(folder.inputs, path), entry)) {
-      return `The worker's copy of ${name} changed while the job ran, so its results are ` +
-        "discarded. Submit it again, and have the worker's disk checked.";
-    }
+    else if (!await hasDigest(join(folder.inputs, path), { sha256 })) damaged ??= name;
   }
   const [first, ...others] = onMounts;
-  if (first === undefined) return undefined;
-  const more = others.length === 0 ? "" : ` and ${count(others.length, "other file")}`;
-  return `${first}${more} changed on the mount while the job ran, so its results could mix both ` +
-    "versions, and are discarded. Submit it again, and change no input until it has finished.";
-}
-
-function isOnMount({ path, shared }: FileEntry, folder: InputFolder): boolean {
-  return shared !== undefined && Deno.lstatSync(join(folder.inputs, path)).isSymlink;
+  if (first !== undefined) {
+    const more = others.length === 0 ? "" : ` and ${count(others.length, "other file")}`;
+    const reason = `${first}${more} changed on the mount while the job ran, so its results could ` +
+      "mix both versions, and are discarded. Submit it again, and change no input until it has finished.";
+    return { reason, place: "mount" };
+  }
+  if (damaged === undefined) return undefined;
+  const reason = `The worker's copy of ${damaged} changed while the job ran, so its results are ` +
+    "discarded. Submit it again, and have the worker's disk checked.";
+  return { reason, place: "worker" };
 }
 
 async function versionOf(path: string): Promise<string | undefined> {

@@ -199,7 +199,8 @@ export class JobExecutor {
   begin(job: ExecutedJob, folder: JobFolder): void {
     const { owner, spec, reported } = job;
     if (reported !== undefined) {
-      this.#launch(job, folder, { type: "adopted", reported });
+      const hasSurvived = this.#stillRunning.has(job.jobId);
+      this.#launch(job, folder, { type: "adopted", reported, hasSurvived });
       this.#endIfUnconfined(job, folder);
       return this.#checkFormerGpus(folder);
     }

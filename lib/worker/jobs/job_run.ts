@@ -58,7 +58,7 @@ import type { SupervisorPool } from "../trainer/supervisor_process.ts";
 import type { TrainerChanges } from "../trainer/trainer_changes.ts";
 import type { ModelHolder, WarmSlot } from "../trainer/warm_slot.ts";
 import { markSmallestBatch, reduceBatches } from "./batch_sizes.ts";
-import { changedInputsFault } from "./changed_inputs.ts";
+import { type ChangedInputs, changedInputsFault } from "./changed_inputs.ts";
 import { uuidsIn } from "./job_gpu.ts";
 import type { GpuTakeover } from "./kept_models.ts";
 import { stoppedModels } from "./model_stop.ts";
@@ -85,6 +85,8 @@ const DEVICES_MAX = 3;
  * a trainer behind a wrapper script has none.
  */
 const SIGTERM_NOTICE = /\bReceived SIGTERM: \d+$/;
+
+const POWER_CUT = "A power cut has damaged the run's files";
 
 /** Callbacks for a run's events. */
 export interface JobRunHandlers {
@@ -134,7 +136,12 @@ export type RunOrigin =
     readonly takeGpus: (holder: ModelHolder | undefined) => Promise<GpuTakeover>;
   }
   /** A run from before a restart, whose output has been reported up to `reported`. */
-  | { readonly type: "adopted"; readonly reported: ReportedOutput };
+  | {
+    readonly type: "adopted";
+    readonly reported: ReportedOutput;
+    /** Set if its trainer was still running when the worker started. */
+    readonly hasSurvived?: boolean;
+  };
 
 /** Ends a run before its trainer starts, through no fault of the job. */
 class WorkerUnfit extends Error {}
@@ -442,7 +449,7 @@ export class JobRun {
     // Read from disk, since the request may predate a restart of the worker.
     const request = await this.#folder.run.stopRequest();
     if (request !== "cancel" && await outlastHiccup(() => hasLostNames(this.#folder))) {
-      return this.#lost("A power cut has damaged the run's files");
+      return this.#lost(POWER_CUT);
     }
     await this.#removeWorkFiles(spec);
     const isPartial = await outlastHiccup(() => takePartialMark(this.#folder));
@@ -468,7 +475,7 @@ export class JobRun {
         ? this.#lost(change)
         : failed(null, `${change} during the job. Restart the worker, and submit the job again`);
     }
-    let fault: string | undefined;
+    let fault: ChangedInputs | undefined;
     try {
       if (judged.type !== "cancelled") fault = await changedInputsFault(this.#folder);
     } catch (error) {
@@ -479,7 +486,11 @@ export class JobRun {
     if (fault !== undefined) {
       // The models of a failed training are downloaded too.
       await outlastHiccup(() => this.#discardResults());
-      return failed(null, fault);
+      const { from } = this.#options;
+      // Uploads are not flushed, so a power cut may have damaged one after the trainer had read it.
+      return fault.place === "worker" && from.type === "adopted" && !from.hasSurvived
+        ? this.#lost(POWER_CUT)
+        : failed(null, fault.reason);
     }
     if (judged.type !== "finished") return markSmallestBatch(judged, outcomes);
     // A merge is partial because its shards were stopped.

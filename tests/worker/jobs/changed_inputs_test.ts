@@ -24,14 +24,17 @@ Deno.test("a linked input is reported if it is saved again, but not if it is onl
     await recordInputVersions(folder, [video], false);
     equal(await changedInputsFault(folder), undefined);
     await Deno.writeTextFile(mounted, "two");
-    match(await changedInputsFault(folder) ?? "", /^\/Volumes\/lab\/a\.slp changed on the mount/);
+    match(
+      (await changedInputsFault(folder))?.reason ?? "",
+      /^\/Volumes\/lab\/a\.slp changed on the mount/,
+    );
     await Deno.remove(mounted);
     equal(await changedInputsFault(folder), undefined);
     await Deno.writeTextFile(mounted, "new");
-    match(await changedInputsFault(folder) ?? "", /changed on the mount/);
+    match((await changedInputsFault(folder))?.reason ?? "", /changed on the mount/);
     await Deno.remove(mounted);
     await Deno.writeTextFile(video.path, "longer");
-    match(await changedInputsFault(folder) ?? "", /^lab:clip\.mp4 changed on the mount/);
+    match((await changedInputsFault(folder))?.reason ?? "", /^lab:clip\.mp4 changed on the mount/);
   }));
 
 Deno.test("an upload is reported if its bytes change, but not if the cache only renews its time", () =>
@@ -45,7 +48,7 @@ Deno.test("an upload is reported if its bytes change, but not if the cache only 
     await Deno.utime(stored, 2, 2);
     equal(await changedInputsFault(folder), undefined);
     await Deno.writeFile(stored, new Uint8Array(3));
-    match(await changedInputsFault(folder) ?? "", /^The worker's copy of a\.slp changed/);
+    match((await changedInputsFault(folder))?.reason ?? "", /^The worker's copy of a\.slp changed/);
   }));
 
 Deno.test("a custom command may edit its uploads", () =>
