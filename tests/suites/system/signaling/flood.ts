@@ -29,6 +29,8 @@ export async function withstandFlood(
   seconds: number,
 ): Promise<Finding> {
   const room = await server.room();
+  // A route's first answer loads its code, which on a busy machine can outlast a short flood.
+  for (const [method, path] of WANTED) await (await fetch(server.url + path, { method })).bytes();
   const relayMs: number[] = [];
   const listener = temporaryIdentity();
   const talker = await enter(room, () => {});
