@@ -38,6 +38,10 @@ Deno.test("plans: a seed that cancels whole batches keeps the invariants", () =>
   assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
 });
 
+Deno.test("plans: a result is downloaded although its dependency was given up after a wipe", () => {
+  assert.equal(simulatePlans({ seed: 733_400 }).violation, undefined);
+});
+
 Deno.test("plans: a seed always has the same trace", () => {
   const [first, second, other] = [7, 7, 8].map((seed) => {
     const lines: string[] = [];

@@ -3,12 +3,7 @@
 import { localState } from "../../../../lib/client/local/core/local_state.ts";
 import type { JobId } from "../../../../lib/base/id.ts";
 import { MINUTE_MS } from "../../../../lib/base/time.ts";
-import {
-  fetchedRun,
-  isClosedTask,
-  type Task,
-  taskState,
-} from "../../../../lib/keeper/core/task_record.ts";
+import { isClosedTask, type Task, taskState } from "../../../../lib/keeper/core/task_record.ts";
 import type { TaskInfo } from "../../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
@@ -48,9 +43,7 @@ export class SimCommands {
     const { scheduler } = keeper;
     for (const task of [...scheduler.tasks]) {
       const { info } = task;
-      // As in `JobFollower`, the download of a dependency comes first.
-      const isReady = scheduler.dependenciesOf(task).every((one) => one && fetchedRun(one.record));
-      if (!isWanted(info.id) || !isReady || info.model !== undefined) continue;
+      if (!isWanted(info.id) || !keeper.mayDownload(task) || info.model !== undefined) continue;
       let command = this.#commands.get(info.id);
       if (command?.keeper === keeper && command.outcome !== undefined) this.#check(command, task);
       if (command?.keeper !== keeper || command.outcome !== undefined) {

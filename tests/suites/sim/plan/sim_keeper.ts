@@ -44,7 +44,7 @@ import type { WorkerView } from "../../../../lib/protocol/worker/worker.ts";
 import { SimClock } from "../base/sim_clock.ts";
 import type { SimTime } from "../base/timeline.ts";
 import type { PlanCode } from "./plan_code.ts";
-import type { PlanReferee } from "./plan_referee.ts";
+import { isGivenUp, type PlanReferee } from "./plan_referee.ts";
 import { SimClientLink, type Waiting } from "./sim_client_link.ts";
 import { type SimHost, type SimRequest, type SimRun, simRunId } from "./sim_host.ts";
 import { SimLaptopSight } from "./sim_laptop_sight.ts";
@@ -285,15 +285,20 @@ export class SimKeeper implements Member {
     }
   }
 
-  /** Downloads one result that `isWanted`, but only after the results that it was made from. */
+  /** As in `JobFollower`, a task's dependencies come first, until they are downloaded or given up. */
+  mayDownload(task: Task): boolean {
+    return this.scheduler.dependenciesOf(task).every((one) =>
+      one !== undefined && (fetchedRun(one.record) !== undefined || isGivenUp(one))
+    );
+  }
+
+  /** Downloads one result that `isWanted`. */
   download(isWanted: (id: JobId) => boolean): void {
     if (this.#isDownloading) return;
     for (const task of this.scheduler.tasks) {
       if (isClosedTask(task) || !isWanted(task.info.id)) continue;
-      const dependencies = this.scheduler.dependenciesOf(task);
       const state = taskState(task);
-      const isReady = dependencies.every((one) => one && fetchedRun(one.record));
-      const runs = state === "succeeded" && isReady
+      const runs = state === "succeeded" && this.mayDownload(task)
         ? validResults(task)
         : task.record.runs.slice(-1).filter(({ end }) =>
           state === "failed" && end?.state === state
