@@ -45,7 +45,8 @@
  * machine is lost before the keeper has copied it.
  *
  * A wipe counts as the loss of a machine, but leaves nothing to wait for. It may fail a task whose
- * downloaded dependency is then on no disk. A laptop that hears of it a week later repeats nothing.
+ * downloaded dependency is then on no disk, or in no worker's journal. A laptop that hears of it a week
+ * later repeats nothing.
  * Without `can_resend`, a laptop's inputs change after the handover, so it cannot make up for any loss.
  * It may then fail a task whose known keepers were all wiped, while it cannot reach their backup.
  */
@@ -590,7 +591,7 @@ export class PlanReferee {
     return this.#dependenciesOf(info).some((one) =>
       one.isCancelled || one.forgotten.size > 0 || one.downloads.values().some((run) =>
         this.#isWiped(run)
-      ) ||
+      ) || this.#isWipedFromJournals(one) ||
       this.mayFail(one)
     );
   }
@@ -659,6 +660,14 @@ export class PlanReferee {
   #isWiped(run: SimRun): boolean {
     const room = this.#room;
     return !room.hosts.some((host) => room.host(host.id) === host && room.serves(host, run));
+  }
+
+  /** Returns whether a task was downloaded, and a wipe has taken the last record of it on any worker. */
+  #isWipedFromJournals({ downloads, holders }: History): boolean {
+    const room = this.#room;
+    const workers = [...holders].filter(({ isClient }) => !isClient);
+    return downloads.size > 0 && workers.length > 0 &&
+      workers.every((host) => room.host(host.id) !== host);
   }
 
   #isServed(run: SimRun): boolean {

@@ -42,6 +42,10 @@ Deno.test("plans: a result is downloaded although its dependency was given up af
   assert.equal(simulatePlans({ seed: 733_400 }).violation, undefined);
 });
 
+Deno.test("plans: a task fails if a wipe has taken every record of its downloaded dependency", () => {
+  assert.equal(simulatePlans({ seed: 743_836 }).violation, undefined);
+});
+
 Deno.test("plans: a seed always has the same trace", () => {
   const [first, second, other] = [7, 7, 8].map((seed) => {
     const lines: string[] = [];
