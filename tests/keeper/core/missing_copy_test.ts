@@ -1,6 +1,6 @@
 /** Tests results that a living worker has lost, as after its disk was wiped. */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { taskState } from "../../../lib/keeper/core/task_record.ts";
 import type { Run } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
@@ -84,6 +84,31 @@ Deno.test("a laptop gives a task to the worker that still has its dependency, no
       A,
       B,
     ]);
+    const offers = bench.begun("replicate").map(({ operation }) => operation);
+    deepEqual(offers, [{ type: "replicate", task: INFO.id, to: intact.peer_id }]);
+  }
+});
+
+Deno.test("a laptop believes a wiped worker although another has already reported its loss", () => {
+  for (const [wiped, intact] of [[A, B], [B, A]] as const) {
+    const done = run(1, "succeeded", { copies: [A.peer_id, B.peer_id], is_fetched: true });
+    const training = task({ holders: held("record", wiped, intact), runs: [done] }, {
+      id: TRAINING,
+    });
+    const prediction = task({ holders: held("record", wiped, intact) }, { after: [TRAINING] });
+    const bench = new SchedulerBench(undefined, [training, prediction], []);
+    bench.silent = wiped.peer_id;
+    bench.workers = [A, B];
+    bench.wait(0);
+    const emptied = [{ worker: wiped.peer_id, version: 2, rank: 0, has: "nothing" } as const];
+    const query = bench.effects.findLast((one) =>
+      one.type === "query" && one.worker === wiped.peer_id
+    );
+    ok(query?.type === "query");
+    const record = { holders: emptied, runs: [] };
+    bench.step({ type: "record_update", id: TRAINING, record, from: intact.peer_id });
+    bench.step({ ...query, type: "synced", unknown: [TRAINING, INFO.id] });
+    bench.wait(0);
     const offers = bench.begun("replicate").map(({ operation }) => operation);
     deepEqual(offers, [{ type: "replicate", task: INFO.id, to: intact.peer_id }]);
   }
