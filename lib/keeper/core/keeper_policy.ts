@@ -64,9 +64,10 @@ export abstract class KeeperPolicy {
    */
   taskDenied(entry: TaskEntry, worker: PeerId): void {
     const { tasks, queries } = this.parts;
+    // A record that lists the worker may still arrive from another.
+    queries.noteKnownBy(entry, worker, false);
     const holder = entry.record.holders.find((one) => one.worker === worker);
     if (holder === undefined) return;
-    queries.noteKnownBy(entry, worker, false);
     tasks.merge(entry, { runs: this.#runsLostBy(holder, entry) });
     if (holder.has === "nothing") return;
     tasks.merge(entry, { holders: [emptiedHolder(holder)] });

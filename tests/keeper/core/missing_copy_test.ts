@@ -114,6 +114,51 @@ Deno.test("a laptop believes a wiped worker although another has already reporte
   }
 });
 
+Deno.test("a laptop remembers a wiped worker's denial that arrives before the list of holders", () => {
+  for (const [wiped, intact] of [[A, B], [B, A]] as const) {
+    const tasks = [task({}, { id: TRAINING }), task({}, { after: [TRAINING] })];
+    const bench = new SchedulerBench(undefined, tasks, [], { wiped: [wiped.peer_id] });
+    bench.silent = intact.peer_id;
+    bench.workers = [A, B];
+    bench.wait(0);
+    const done = run(1, "succeeded", { copies: [intact.peer_id], is_fetched: true });
+    const record = { holders: held("nothing", wiped, intact), runs: [done] };
+    const query = bench.effects.findLast((one) =>
+      one.type === "query" && one.worker === intact.peer_id
+    );
+    ok(query?.type === "query");
+    bench.step({ type: "record_update", id: TRAINING, record, from: intact.peer_id });
+    bench.step({ ...query, type: "synced", unknown: [INFO.id] });
+    const offers = bench.begun("replicate").map(({ operation }) => operation);
+    deepEqual(offers, [{ type: "replicate", task: INFO.id, to: intact.peer_id }]);
+  }
+});
+
+Deno.test("a result that is out of reach is not made again in a cancelled batch", () => {
+  const done = run(1, "succeeded", { copies: [A.peer_id] });
+  const [first, second] = ["t1", "t2"].map((ending) => jobIdSchema.parse(INFO.id + ending));
+  ok(first && second);
+  const tasks = [
+    task({ request: "cancel", job_request: "cancel" }, { id: first, count: 2 }),
+    task({ runs: [done] }, { id: second, count: 2 }),
+  ];
+  const bench = new SchedulerBench(B.peer_id, tasks, [B]);
+  bench.wait(2 * INFO.grace_ms);
+  const kept = bench.scheduler.get(second);
+  deepEqual([kept && taskState(kept), bench.begun("start")], ["succeeded", []]);
+});
+
+Deno.test("a worker backs up the only copy of a result whose dependency it does not know", () => {
+  const done = run(1, "succeeded", { worker: B.peer_id, copies: [B.peer_id] });
+  const holders = [...held("inputs", A), ...held("record", B)];
+  const bench = new SchedulerBench(B.peer_id, [], [B, C]);
+  const prediction = task({ holders, runs: [done] }, { after: [TRAINING] });
+  bench.step({ type: "task", task: prediction, hasInputs: false });
+  bench.wait(2 * INFO.grace_ms);
+  const offers = bench.begun("replicate").map(({ operation }) => operation);
+  deepEqual(offers, [{ type: "replicate", task: INFO.id, to: C.peer_id }]);
+});
+
 Deno.test("a laptop sends the inputs to a worker that has only an outdated result", () => {
   const digest = sha256Schema.parse("1".repeat(64));
   const end = { state: "succeeded", at_ms: 0, digest } as const;
