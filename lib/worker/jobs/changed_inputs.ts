@@ -30,7 +30,8 @@ const versionsSchema = z.array(z.object({
 /** Why a run's results cannot be trusted. */
 export interface ChangedInputs {
   readonly reason: string;
-  readonly place: "mount" | "worker";
+  /** Whether only uploads differ, and nothing has written to them. They are not flushed. */
+  readonly mayBePowerCut: boolean;
 }
 
 type InputFolder = Pick<JobFolder, "path" | "inputs" | "manifest">;
@@ -72,29 +73,37 @@ export async function changedInputsFault(folder: InputFolder): Promise<ChangedIn
   const touched = await mapInGroups(recorded, async (input) => {
     const reading = versionOf(resolve(folder.inputs, input.path));
     const now = await within(reading, ANSWER_MS, "a disk is not responding");
-    return now === undefined || now === input.version ? [] : input;
+    return now === undefined || now === input.version ? [] : { ...input, now };
   });
   const onMounts: string[] = [];
   let damaged: string | undefined;
-  for (const { path, name = path, sha256 } of touched.flat()) {
+  let isWritten = false;
+  for (const { path, name = path, sha256, version, now } of touched.flat()) {
     if (sha256 === undefined) onMounts.push(name);
     // The cache has a link to the same file, and renews its time at each use.
-    else if (!await hasDigest(join(folder.inputs, path), { sha256 })) damaged ??= name;
+    else if (!await hasDigest(join(folder.inputs, path), { sha256 })) {
+      damaged ??= name;
+      isWritten ||= modifiedMsOf(now) > modifiedMsOf(version);
+    }
   }
   const [first, ...others] = onMounts;
   if (first !== undefined) {
     const more = others.length === 0 ? "" : ` and ${count(others.length, "other file")}`;
     const reason = `${first}${more} changed on the mount while the job ran, so its results could ` +
       "mix both versions, and are discarded. Submit it again, and change no input until it has finished.";
-    return { reason, place: "mount" };
+    return { reason, mayBePowerCut: false };
   }
   if (damaged === undefined) return undefined;
   const reason = `The worker's copy of ${damaged} changed while the job ran, so its results are ` +
     "discarded. Submit it again, and have the worker's disk checked.";
-  return { reason, place: "worker" };
+  return { reason, mayBePowerCut: !isWritten };
 }
 
 async function versionOf(path: string): Promise<string | undefined> {
   const info = await unlessMissing(outlastHiccup(() => Deno.stat(path)));
   return info && `${info.size} ${info.mtime?.getTime()}`;
+}
+
+function modifiedMsOf(version: string): number {
+  return Number(version.split(" ")[1]);
 }

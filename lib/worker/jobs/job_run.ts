@@ -487,8 +487,8 @@ export class JobRun {
       // The models of a failed training are downloaded too.
       await outlastHiccup(() => this.#discardResults());
       const { from } = this.#options;
-      // Uploads are not flushed, so a power cut may have damaged one after the trainer had read it.
-      return fault.place === "worker" && from.type === "adopted" && !from.hasSurvived
+      // A power cut damages a file only after the trainer has read it, so the checkpoints are sound.
+      return fault.mayBePowerCut && from.type === "adopted" && !from.hasSurvived
         ? this.#lost(POWER_CUT)
         : failed(null, fault.reason);
     }

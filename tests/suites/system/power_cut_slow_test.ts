@@ -71,7 +71,13 @@ for (const { state, lose, survivors } of sampled(LOSSES, 3)) {
 
       killMachine(stage, worker);
       await worker.program.status;
-      for (const path of unflushedFiles(folder)) if (!survivors.test(path)) lose(path);
+      for (const path of unflushedFiles(folder)) {
+        if (survivors.test(path)) continue;
+        const { mtime } = Deno.statSync(path);
+        lose(path);
+        // Unlike a write, a power cut does not advance a file's time.
+        if (mtime && existsSync(path)) Deno.utimeSync(path, mtime, mtime);
+      }
       await Deno.writeTextFile(journal, lines().filter((line) => !isEnd(line)).join("\n"));
       const [restarted] = await start();
 

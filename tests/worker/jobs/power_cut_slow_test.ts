@@ -16,6 +16,16 @@ const DAMAGES: Readonly<Record<string, (bytes: Uint8Array) => Uint8Array>> = {
   "zeros at its start": (bytes) => bytes.slice().fill(0, 0, Math.floor(bytes.length / 2)),
 };
 
+const KEEPING_TIMES = { recursive: true, preserveTimestamps: true };
+
+/** Unlike a write, a power cut does not advance a file's time. */
+async function damageUnnoticed(path: string, apply: (bytes: Uint8Array) => Uint8Array) {
+  const { mtime } = await Deno.stat(path);
+  ok(mtime);
+  await Deno.writeFile(path, apply(await Deno.readFile(path)));
+  await Deno.utime(path, mtime, mtime);
+}
+
 /** Returns the last message that a follower of the job gets. */
 async function outcome(lab: JobServiceLab): Promise<string> {
   const client = await lab.client();
@@ -37,7 +47,7 @@ async function afterEachDamage(
   const saved = join(lab.folder, "saved");
   await lab.nextLife(async () => {
     await before();
-    cpSync(folder, saved, { recursive: true });
+    cpSync(folder, saved, KEEPING_TIMES);
   });
   const names = readdirSync(saved, { recursive: true, withFileTypes: true })
     .flatMap((entry) => entry.isFile() ? relative(saved, join(entry.parentPath, entry.name)) : [])
@@ -47,8 +57,8 @@ async function afterEachDamage(
     for (const [damage, apply] of Object.entries(DAMAGES)) {
       await lab.nextLife(async () => {
         await Deno.remove(folder, { recursive: true });
-        cpSync(saved, folder, { recursive: true });
-        await Deno.writeFile(join(folder, name), apply(await Deno.readFile(join(saved, name))));
+        cpSync(saved, folder, KEEPING_TIMES);
+        await damageUnnoticed(join(folder, name), apply);
       });
       await check(`${name} is ${damage}`);
     }
@@ -100,4 +110,16 @@ test("a run with a verdict keeps it, and its results", TRAINS, async (lab) => {
     await (await lab.client()).fetch(ONE, into);
     deepEqual(await Deno.readTextFile(join(into, "files", "best.ckpt")), "weights\n", what);
   });
+});
+
+test("a run whose upload was overwritten fails, so that none resumes from it", TRAINS, async (lab) => {
+  const client = await lab.client();
+  await client.run(ONE);
+  await client.next("job_metric");
+  await lab.nextLife(async () => {
+    await lab.kill(ONE);
+    const inputs = join(lab.jobFolder(ONE), "inputs");
+    for (const name of readdirSync(inputs)) await Deno.writeTextFile(join(inputs, name), "other");
+  });
+  equal(await outcome(lab), "job_failed");
 });
