@@ -12,8 +12,9 @@
  *  2. That also holds for a replicated task whichever machine is lost, and in a calm room with two
  *     machines every task that is not closed is replicated.
  *  3. A downloaded result has the digest and origins that its record states, and was made from the
- *     results that the same record shows as downloaded, or as given up without a download. In the end
- *     all hosts accept the same result, unless the workers have forgotten the task by then.
+ *     results that the same record shows as downloaded, unless a dependency has failed for a real
+ *     reason and no computer has its result. In the end all hosts accept the same result, unless the
+ *     workers have forgotten the task by then.
  *  4. No keeper starts a run if a worker in its reach knew that the task is cancelled or downloaded,
  *     knew that it has failed, or had its result, either before the keeper returned or for 15 seconds.
  *     A worker that has forgotten a closed task still counts toward the keepers that it knew of, and
@@ -88,11 +89,6 @@ const ACTION_MS = 100 * SECOND_MS;
 
 /** As the manual states it. */
 export const DEADLINE_DAYS = 60;
-
-/** Returns whether a keeper has failed a task for good, as it does when its files are gone. */
-export function isGivenUp(task: Task): boolean {
-  return taskState(task) === "failed" && task.record.failure !== undefined;
-}
 
 /** What really happened to a task. */
 export interface History {
@@ -425,8 +421,10 @@ export class PlanReferee {
     const isAccepted = dependencies.every((one, at) => {
       if (one === undefined) return false;
       const fetched = one.record.runs.filter(({ is_fetched }) => is_fetched);
-      return fetched.some(({ end }) => end?.digest === real.origins[at]) ||
-        (isGivenUp(one) && !fetched.some(({ end }) => end?.state === "succeeded"));
+      if (fetched.some(({ end }) => end?.digest === real.origins[at])) return true;
+      const dependency = this.of(one.info);
+      const hasResult = dependency.downloads.values().some(({ end }) => end?.state === "succeeded");
+      return !hasResult && taskState(one) === "failed" && this.mayFail(dependency);
     });
     check(run.end?.digest === real.end.digest, 3, real, "has another result than recorded");
     check(String(run.origins ?? []) === String(real.origins), 3, real, "has false origins");

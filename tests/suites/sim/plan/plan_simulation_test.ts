@@ -38,12 +38,11 @@ Deno.test("plans: a seed that cancels whole batches keeps the invariants", () =>
   assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
 });
 
-Deno.test("plans: a result is downloaded although its dependency was given up after a wipe", () => {
-  assert.equal(simulatePlans({ seed: 733_400 }).violation, undefined);
-});
-
-Deno.test("plans: a task fails if a wipe has taken every record of its downloaded dependency", () => {
-  assert.equal(simulatePlans({ seed: 743_836 }).violation, undefined);
+Deno.test("plans: two seeds in which a wipe takes a task's dependency keep the invariants", () => {
+  for (const seed of [733_400, 743_836]) {
+    const { violation } = simulatePlans({ seed });
+    assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
+  }
 });
 
 Deno.test("plans: a seed always has the same trace", () => {

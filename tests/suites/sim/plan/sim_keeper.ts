@@ -44,7 +44,7 @@ import type { WorkerView } from "../../../../lib/protocol/worker/worker.ts";
 import { SimClock } from "../base/sim_clock.ts";
 import type { SimTime } from "../base/timeline.ts";
 import type { PlanCode } from "./plan_code.ts";
-import { isGivenUp, type PlanReferee } from "./plan_referee.ts";
+import type { PlanReferee } from "./plan_referee.ts";
 import { SimClientLink, type Waiting } from "./sim_client_link.ts";
 import { type SimHost, type SimRequest, type SimRun, simRunId } from "./sim_host.ts";
 import { SimLaptopSight } from "./sim_laptop_sight.ts";
@@ -740,4 +740,9 @@ function describe(value: SchedulerInput | SchedulerEffect): string {
     value,
     (key, part) => key === "info" ? part.id : ["metadata", "pass"].includes(key) ? undefined : part,
   ).replaceAll(/-a{20}|0{50,}|"/g, "");
+}
+
+/** Returns whether a keeper has failed a task for good, as it does when its files are gone. */
+function isGivenUp(task: Task): boolean {
+  return taskState(task) === "failed" && task.record.failure !== undefined;
 }
