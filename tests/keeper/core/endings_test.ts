@@ -12,7 +12,7 @@ import {
   taskState,
   TEMPORARY_RANK,
 } from "../../../lib/keeper/core/task_record.ts";
-import type { TaskRecord } from "../../../lib/protocol/job/task.ts";
+import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
 
@@ -286,4 +286,17 @@ Deno.test("endings: a downloaded task is remembered for longer if it alone says 
   const days = [task(done), task({ ...done, job_request: "cancel" })]
     .map((one) => taskExpiryMs(one) / DAY_MS);
   assert.deepEqual(days, [7, ENDING_DAYS]);
+});
+
+Deno.test("endings: a result that is out of reach is not made again in a cancelled batch", () => {
+  const done = run(1, "succeeded", { copies: [A.peer_id] });
+  const [first, second] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const tasks = [
+    task({ request: "cancel", job_request: "cancel" }, { id: first, count: 2 }),
+    task({ runs: [done] }, { id: second, count: 2 }),
+  ];
+  const bench = new SchedulerBench(B.peer_id, tasks, [B]);
+  bench.wait(2 * INFO.grace_ms);
+  const kept = bench.scheduler.get(second);
+  assert.deepEqual([kept && taskState(kept), bench.begun("start")], ["succeeded", []]);
 });

@@ -134,31 +134,6 @@ Deno.test("a laptop remembers a wiped worker's denial that arrives before the li
   }
 });
 
-Deno.test("a result that is out of reach is not made again in a cancelled batch", () => {
-  const done = run(1, "succeeded", { copies: [A.peer_id] });
-  const [first, second] = ["t1", "t2"].map((ending) => jobIdSchema.parse(INFO.id + ending));
-  ok(first && second);
-  const tasks = [
-    task({ request: "cancel", job_request: "cancel" }, { id: first, count: 2 }),
-    task({ runs: [done] }, { id: second, count: 2 }),
-  ];
-  const bench = new SchedulerBench(B.peer_id, tasks, [B]);
-  bench.wait(2 * INFO.grace_ms);
-  const kept = bench.scheduler.get(second);
-  deepEqual([kept && taskState(kept), bench.begun("start")], ["succeeded", []]);
-});
-
-Deno.test("a worker backs up the only copy of a result whose dependency it does not know", () => {
-  const done = run(1, "succeeded", { worker: B.peer_id, copies: [B.peer_id] });
-  const holders = [...held("inputs", A), ...held("record", B)];
-  const bench = new SchedulerBench(B.peer_id, [], [B, C]);
-  const prediction = task({ holders, runs: [done] }, { after: [TRAINING] });
-  bench.step({ type: "task", task: prediction, hasInputs: false });
-  bench.wait(2 * INFO.grace_ms);
-  const offers = bench.begun("replicate").map(({ operation }) => operation);
-  deepEqual(offers, [{ type: "replicate", task: INFO.id, to: C.peer_id }]);
-});
-
 Deno.test("a laptop sends the inputs to a worker that has only an outdated result", () => {
   const digest = sha256Schema.parse("1".repeat(64));
   const end = { state: "succeeded", at_ms: 0, digest } as const;

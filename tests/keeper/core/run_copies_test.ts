@@ -1,4 +1,4 @@
-/** Tests how keepers correct a record that lists a lost copy, and what follows for the task. */
+/** Tests how keepers copy a run's result, correct a record that lists a lost copy, and go on from there. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import type { JobId } from "../../../lib/base/id.ts";
@@ -227,4 +227,15 @@ Deno.test("copies: the exchange with a worker that drops corrections comes to an
   const counts = [1, 2, 3, 4].map(() => deliver(current, old, a) + deliver(old, current, b));
   deepEqual([counts[0] !== 0, counts[3]], [true, 0]);
   deepEqual(current.task.record.runs.flatMap((one) => workersWith(one)), [b]);
+});
+
+Deno.test("a worker backs up the only copy of a result whose dependency it does not know", () => {
+  const done = run(1, "succeeded", { worker: B.peer_id, copies: [B.peer_id] });
+  const holders = [...held("inputs", A), ...held("record", B)];
+  const bench = new SchedulerBench(B.peer_id, [], [B, keeper("c")]);
+  const prediction = task({ holders, runs: [done] }, { after: [taskIdIn(INFO.id, 1)] });
+  bench.step({ type: "task", task: prediction, hasInputs: false });
+  bench.wait(2 * INFO.grace_ms);
+  const offers = bench.begun("replicate").map(({ operation }) => operation);
+  deepEqual(offers, [{ type: "replicate", task: INFO.id, to: keeper("c").peer_id }]);
 });
