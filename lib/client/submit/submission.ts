@@ -157,14 +157,13 @@ async function withFollowing<T>(
   const { jobId, plan } = submitter;
   const { videos } = plan;
   const signal = operationSignal(connection, options);
-  const watch = (given: ObservedEvent) => options.watch(submitter.countEarlyBytes(given));
-  await using _ahead = submitter.readAhead((event) => watch({ event }), signal);
+  await using _ahead = submitter.readAhead((event) => options.watch({ event }), signal);
   const context = await connection.open();
   await context.keeper.look();
   await tellKeeping(plan, context.keeper, signal);
   const target = videos ? undefined : plan.request;
   const reattachMs = planReattachMs(plan);
-  await using following = new Following(jobId, context, target, { ...options, reattachMs, watch });
+  await using following = new Following(jobId, context, target, { ...options, reattachMs });
   const { delivery } = following;
   if (delivery instanceof BatchDelivery) delivery.plan(videos ?? [], plan.description);
   try {

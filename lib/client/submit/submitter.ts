@@ -9,7 +9,6 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { NoteListener } from "../../base/note.ts";
-import { withEarlyBytes } from "../../remote/run/early_upload.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../remote/run/event.ts";
 import { InputReading } from "../../remote/run/input_reading.ts";
 import {
@@ -42,17 +41,14 @@ import type { LocalStore } from "../local/local_store.ts";
 import { awaitHandOver, awaitKeeper } from "../tasks/hand_over.ts";
 import { reportWithdrawals } from "../tasks/task_reports.ts";
 import { batchRole, saveStudy } from "../tasks/study_videos.ts";
-import { isProgress, type ObservedEvent } from "../view/job_event.ts";
 import type { SubmissionHeader, SubmittedTask } from "../../results/submission_record.ts";
 import { signParts, splitJob } from "./job_splitting.ts";
 import { type PreparedPlan, requestOfInput } from "./prepared_plan.ts";
 import { replacementFields } from "./replacement_plan.ts";
 import {
   findWorkers,
-  type HeadStart,
   requireEligible,
   startOrQueue,
-  uploadWhileHashing,
   workersWithFitTrainer,
 } from "./task_placement.ts";
 import { keepTemporaryInputs, type SignedTask, signTask } from "./task_signing.ts";
@@ -95,7 +91,6 @@ export class JobSubmitter {
   #header: SubmissionHeader | undefined;
   #workers: ChosenWorkers | undefined;
   #ahead: InputReading | undefined;
-  #headStart: HeadStart | undefined;
 
   constructor(plan: PreparedPlan, { isWatched = false } = {}) {
     this.#isWatched = isWatched;
@@ -118,13 +113,6 @@ export class JobSubmitter {
   readAhead(watch: ProgressWatcher, signal: AbortSignal): InputReading | undefined {
     if (this.plan.videos !== undefined) return undefined;
     return this.#ahead = new InputReading(this.plan.request, { clock: systemClock, signal, watch });
-  }
-
-  /** Reports the bytes that were sent while the input was hashed as part of its upload. */
-  countEarlyBytes(given: ObservedEvent): ObservedEvent {
-    const { task, event } = given;
-    const bytes = this.#headStart?.bytes ?? 0;
-    return !task && isProgress(event) ? { event: withEarlyBytes(event, bytes) } : given;
   }
 
   /**
@@ -203,7 +191,7 @@ export class JobSubmitter {
     this.#workers ??= await chooseForJob(given, worker, parts);
     const request = { ...given, ...this.#workers.named };
     const tasks = video === undefined
-      ? await this.#signWhole(request, reading, parts)
+      ? await this.#signWhole(request, reading, context)
       : [await this.#signVideo(request, reading, video, context)];
     await keeper.drive(this.jobId);
     await this.#place(input, tasks, parts);
@@ -240,7 +228,7 @@ export class JobSubmitter {
   async #signWhole(
     request: AddressedRequest,
     reading: InputReading,
-    { context, signal }: SubmitParts,
+    context: JobContext,
   ): Promise<SignedTask[]> {
     const { jobId: id, plan: { description } } = this;
     const candidates = this.#workers?.free ?? [];
@@ -248,8 +236,6 @@ export class JobSubmitter {
     const { mark } = await ResultFolder.prepare(request.outputFolder, id, request.layout);
     const { workers } = context.keeper.list;
     const parts = description && await splitJob(description, request, { workers, candidates });
-    const unsigned = { id, request, candidates: parts === undefined ? candidates : [], signal };
-    this.#headStart = await uploadWhileHashing(reading, context, unsigned);
     const inputs = await reading.manifest;
     const tasks = parts === undefined
       ? [await signTask(request, inputs, { id, name: packagePlace(request), count: 1 }, context)]
@@ -282,8 +268,7 @@ export class JobSubmitter {
       if (first.entry.id === this.jobId) {
         const watch = delivery.add(input, entries)?.watch ?? (() => {});
         const free = this.#workers?.free ?? [];
-        const earlyWorker = this.#headStart?.worker;
-        return await startOrQueue(first, free, context, { add, earlyWorker, watch, signal });
+        return await startOrQueue(first, free, context, { add, watch, signal });
       }
       const isChecked = this.#header !== undefined && !request.original?.videos?.length;
       for (const { copy } of isChecked ? [] : distinctTasks(tasks)) {

@@ -10,10 +10,9 @@
  */
 
 import { join } from "node:path";
-import type { PeerId, Sha256 } from "../../base/id.ts";
+import type { PeerId } from "../../base/id.ts";
 import { readIfPresent } from "../../os/file_bytes.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
-import { renamePath } from "../../os/platform/renaming.ts";
 import { namesInSync, unlessMissingSync } from "../../os/folder_content.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import type { BlockRun } from "../../protocol/link/transfer_message.ts";
@@ -89,22 +88,11 @@ export class BlockPrefixes {
     }
   }
 
-  /** Renames the prefixes that were received under a placeholder digest, once the real one is known. */
-  async passOn(sha256: Sha256): Promise<void> {
-    for (const name of this.#storedNames()) {
-      const renamed = sha256 + name.slice(sha256.length);
-      await renamePath(join(this.#folder, name), join(this.#folder, renamed));
-    }
-  }
-
   /** Deletes all prefixes of the transfer's files, from any sender. */
   async discard(): Promise<void> {
-    for (const name of this.#storedNames()) await removeIfPresent(join(this.#folder, name));
-  }
-
-  #storedNames(): string[] {
     const stored = this.#namesByDigest();
-    return this.#files.flatMap(({ sha256 }) => stored.get(sha256) ?? []);
+    const names = this.#files.flatMap(({ sha256 }) => stored.get(sha256) ?? []);
+    for (const name of names) await removeIfPresent(join(this.#folder, name));
   }
 
   #namesByDigest(): Map<string | undefined, string[]> {

@@ -69,7 +69,7 @@ export class FileCache {
   }
 
   /** Whether the cache has a file with that digest and size. */
-  async has({ sha256, bytes }: Omit<FileEntry, "path">): Promise<boolean> {
+  async has({ sha256, bytes }: FileEntry): Promise<boolean> {
     return (await this.#loaded()).get(sha256) === bytes &&
       await infoIfPresent(this.pathOf(sha256)) !== undefined;
   }

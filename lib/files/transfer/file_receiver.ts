@@ -23,7 +23,6 @@ import { ChunkReuse, type ChunkSource } from "./chunk_reuse.ts";
 import type { FileDestinationOptions } from "./file_destination.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
 import type { LinePlace, NetworkLine } from "./line.ts";
-import type { PartFile } from "./part_file.ts";
 import { ReceivedFiles } from "./received_files.ts";
 import { endStalled, StallWatch } from "./stall_watch.ts";
 
@@ -45,8 +44,6 @@ export interface ReceiveOptions extends FileDestinationOptions {
   readonly turn?: Promise<void>;
   /** Called with the bytes written so far and the total. */
   readonly progress?: (bytes: number, bytesMax: number) => void;
-  /** Takes over each incomplete file at the end of the transfer. By default they are released. */
-  readonly unfinished?: (part: PartFile) => void;
   /** Called for a problem that does not end the transfer. */
   readonly onWarning?: (warning: string) => void;
   /** Whether only {@linkcode FileReceiver.confirmAfter} tells the sender that the files arrived. */
@@ -373,7 +370,7 @@ export class FileReceiver {
     this.#place?.[Symbol.dispose]();
     clearTimeout(this.#reportTimer);
     this.#work.then(() => this.#settlePrefixes()).then(() => {
-      this.#files.release(this.#options.unfinished);
+      this.#files.release();
       this.#closed.resolve();
       this.#addToCache().then(this.#kept.resolve);
     });

@@ -7,11 +7,9 @@
  */
 
 import { Buffer } from "node:buffer";
-import { dirname, join } from "node:path";
-import type { Sha256 } from "../../base/id.ts";
+import { join } from "node:path";
 import { readFully, writeFully } from "../../os/file_bytes.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
-import { infoIfPresent } from "../../os/folder_content.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { BLOCK_BYTES, blockCount, bytesOfBlock } from "../core/block.ts";
@@ -38,11 +36,9 @@ interface OpenFiles {
 export class PartFile {
   /** The held paths. A lock reserves their folder for one process, so this set is complete. */
   static readonly #held = new Set<string>();
-  /** The held parts that {@linkcode passOn} has left for the next transfer. */
-  static readonly #waiting = new Map<string, PartFile>();
 
-  #path: string;
-  #entry: FileEntry;
+  readonly path: string;
+  readonly #entry: FileEntry;
   readonly #map: BlockMap;
   readonly #whole: StreamDigest;
   /** The first block that has not been added to the `#whole` hash. */
@@ -50,7 +46,7 @@ export class PartFile {
   #open: OpenFiles | undefined;
 
   private constructor(path: string, entry: FileEntry) {
-    this.#path = path;
+    this.path = path;
     this.#entry = entry;
     this.#map = new BlockMap(entry.bytes);
     this.#whole = new StreamDigest(entry.bytes);
@@ -59,22 +55,11 @@ export class PartFile {
   /** Acquires the partial file for `entry`, or a separate one if another transfer holds it. */
   static hold(folder: string, entry: FileEntry): PartFile {
     let path = join(folder, `${entry.sha256}.part`);
-    const waiting = PartFile.#waiting.get(path);
-    if (waiting !== undefined && waiting.#entry.bytes === entry.bytes) {
-      PartFile.#waiting.delete(path);
-      waiting.#entry = entry;
-      return waiting;
-    }
-    waiting?.stopWaiting();
     for (let other = 2; PartFile.#held.has(path); other++) {
       path = join(folder, `${entry.sha256}.${other}.part`);
     }
     PartFile.#held.add(path);
     return new PartFile(path, entry);
-  }
-
-  get path(): string {
-    return this.#path;
   }
 
   /** The blocks that are present and verified. */
@@ -88,8 +73,6 @@ export class PartFile {
    * @param beat Called periodically, since reading takes a while.
    */
   async recover(beat: () => void): Promise<void> {
-    // A part that was passed on knows its blocks, and has hashed them.
-    if (this.#next > 0) return;
     const digests = await this.#readRecord();
     if (digests === undefined) return;
     const { part } = await this.#files();
@@ -152,32 +135,6 @@ export class PartFile {
     this.close();
     await renamePath(this.path, path);
     await removeIfPresent(this.#recordPath);
-    this.release();
-  }
-
-  /**
-   * Renames a part that was received under a placeholder digest. The next {@linkcode hold} of that file
-   * continues its hash. Returns false if it is empty, or if the folder has a part of that file already.
-   */
-  async passOn(sha256: Sha256): Promise<boolean> {
-    const path = join(dirname(this.path), `${sha256}.part`);
-    const isTaken = await infoIfPresent(path) !== undefined || PartFile.#held.has(path);
-    if (isTaken || this.#next === 0) return false;
-    const old = { path: this.path, record: this.#recordPath };
-    this.close();
-    PartFile.#held.add(path);
-    PartFile.#held.delete(old.path);
-    this.#path = path;
-    await renamePath(old.path, path);
-    await renamePath(old.record, this.#recordPath);
-    PartFile.#waiting.set(path, this);
-    return true;
-  }
-
-  /** Releases a part that was passed on, unless a transfer has taken it. */
-  stopWaiting(): void {
-    if (PartFile.#waiting.get(this.path) !== this) return;
-    PartFile.#waiting.delete(this.path);
     this.release();
   }
 

@@ -83,9 +83,9 @@ export class ReceivedFiles {
     if (this.#state.accept(index, block)) await this.#complete(index, file, part);
   }
 
-  /** Releases the partial files for a later transfer, or passes each to `take`. */
-  release(take: (part: PartFile) => void = (part) => part.release()): void {
-    for (const part of this.#parts.values()) take(part);
+  /** Releases the partial files for a later transfer. */
+  release(): void {
+    for (const part of this.#parts.values()) part.release();
   }
 
   /** Deletes the partial files. */

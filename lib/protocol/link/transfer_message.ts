@@ -11,7 +11,7 @@ import { jobIdSchema, sha256Schema } from "../name/name.ts";
 export const WANTED_RUNS_MAX = FILES_MAX;
 
 /** Which files of a job a transfer carries. */
-export const transferPurposeSchema = z.enum(["inputs", "results", "copy", "early"]);
+export const transferPurposeSchema = z.enum(["inputs", "results", "copy"]);
 export type TransferPurpose = z.infer<typeof transferPurposeSchema>;
 
 /**
@@ -118,11 +118,6 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
     /** Includes the bytes that wait to be written. The sender paces itself by it. */
     arrived_bytes: z.int().min(0).optional(),
   }),
-  /**
-   * From the sender: ends an `early` transfer with the digest of its only file. The answer is
-   * `transfer_done`.
-   */
-  z.object({ type: z.literal("transfer_digest"), ...transfer, sha256: sha256Schema }),
   /** From the receiver: every file has arrived and matches its digest. */
   z.object({ type: z.literal("transfer_done"), ...transfer }),
   /** From either side: aborts the transfer. */

@@ -144,13 +144,11 @@ export function inputFiles(
  * refer to them.
  *
  * @param onRead Called with the size of each read. It may throw to abort.
- * @param onDigest Called for each file in turn, once its digest is known.
  * @throws {Error} If a file cannot be read.
  */
 export async function describeInputs(
   request: Omit<JobRequest, "worker">,
   onRead: (bytes: number) => void = () => {},
-  onDigest: (digest: FileDigest) => void = () => {},
 ): Promise<Manifest> {
   const files: FileEntry[] = [];
   const origins: Origin[] = [];
@@ -166,7 +164,6 @@ export async function describeInputs(
     const digest = request.digests?.get(local) ??
       await (early?.result(onRead) ?? digestAsSent(local, onRead));
     if (local !== request.packagePath) request.digests?.set(local, digest);
-    onDigest(digest);
     files.push({
       path,
       ...digest,

@@ -21,7 +21,6 @@ import { SPARE_BYTES } from "../../os/disk_space.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
-import { EarlyUploads } from "./early_uploads.ts";
 
 /** Timeout for finding a file on a mount. Higher: a hung mount delays the upload for longer. */
 const LOCATE_MS = 5 * SECOND_MS;
@@ -52,8 +51,6 @@ export interface ClientSessionsOptions {
   readonly storedInput?:
     | ((jobId: JobId, entry: FileEntry) => Promise<string | undefined>)
     | undefined;
-  /** Maximum upload size per job. */
-  readonly inputsBytesMax?: number | undefined;
   /** Frees disk space until `bytes` are available, as far as the retention rule allows. */
   readonly makeRoom: (bytes: number) => Promise<void>;
   readonly relieveQuota: QuotaRelief;
@@ -73,11 +70,9 @@ export class ClientSessions {
   readonly #sessions = new Map<LinkId, ClientSession>();
   /** Each client's newest session. */
   readonly #newest = new Map<PeerId, ClientSession>();
-  readonly early: EarlyUploads;
 
   constructor(options: ClientSessionsOptions) {
     this.#options = options;
-    this.early = new EarlyUploads({ ...options, locks: this.locks });
   }
 
   begin(client: PeerId, link: PeerLink): void {
@@ -119,22 +114,6 @@ export class ClientSessions {
     const session = this.#newest.get(client);
     session?.inputs?.receiver.receive(message);
     session?.sender?.receive(message);
-  }
-
-  /** Handles a message about an early upload: a file that the client is still hashing. */
-  hearEarly(client: PeerId, message: TransferMessage): void {
-    const session = this.#newest.get(client);
-    if (session === undefined) return;
-    if (message.type === "transfer_digest") {
-      return this.early.identify(session.link, message.sha256);
-    }
-    if (message.type === "transfer_failed") return this.early.identify(session.link, undefined);
-    if (message.type !== "transfer_offer") return this.hear(client, message);
-    session.inputs?.receiver.end(new Error("The client restarted the upload"));
-    session.inputs = {
-      jobId: message.job_id,
-      receiver: this.early.receive(client, session.link, message),
-    };
   }
 
   /** Passes file data from a client to its upload. */
@@ -222,7 +201,6 @@ export class ClientSessions {
   /** Aborts every transfer. */
   end(reason: string): void {
     for (const session of this.#sessions.values()) endSession(session, reason);
-    this.early.stop();
   }
 }
 

@@ -20,7 +20,6 @@ import { BackgroundTasks } from "../../os/background_tasks.ts";
 import type { ResourceLocks } from "../../os/resource_locks.ts";
 import { SPARE_BYTES } from "../../os/disk_space.ts";
 import { pause } from "../../os/pause.ts";
-import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import { runIdOf } from "../../protocol/job/run.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";
@@ -151,7 +150,6 @@ export class JobService {
     const sessions = new ClientSessions({
       storedInput: async (runId, entry) =>
         await failover?.().keeper.storedInputs.pathFor(runId, entry),
-      inputsBytesMax: options.inputsBytesMax,
       partsFolder,
       cache,
       makeRoom,
@@ -259,23 +257,14 @@ export class JobService {
 
   /** Handles a client's message. */
   onMessage(client: PeerId, message: JobMessage | TransferMessage): void {
-    if (message.type === "job_reserve") this.resumeEarlyUpload(client, message);
     if (message.type === "job_reserve" || message.type === "job_inquire") {
       const request = this.#examination.withChosenTrainer(message);
       const conditions = this.#examination.conditionsFor(client, request);
       return this.#push({ type: "client_inquired", client, request, conditions });
     }
-    if ("purpose" in message && message.purpose === "early") {
-      return this.#sessions.hearEarly(client, message);
-    }
     this.#push({ type: "client_said", client, message });
     const isUnderway = "purpose" in message && message.type !== "transfer_offer";
     if (isUnderway) this.#sessions.hear(client, message);
-  }
-
-  /** Lets a job's transfer continue the upload that began before the job was signed. */
-  resumeEarlyUpload(client: PeerId, job: { job_id: JobId; inputs: Manifest }): void {
-    this.#sessions.early.resume(client, job.job_id, job.inputs);
   }
 
   /** Passes file data from a client to its upload, and renews its leases. */

@@ -112,14 +112,18 @@ test("a run with a verdict keeps it, and its results", TRAINS, async (lab) => {
   });
 });
 
-test("a run whose upload was overwritten fails, so that none resumes from it", TRAINS, async (lab) => {
-  const client = await lab.client();
-  await client.run(ONE);
-  await client.next("job_metric");
-  await lab.nextLife(async () => {
-    await lab.kill(ONE);
-    const inputs = join(lab.jobFolder(ONE), "inputs");
-    for (const name of readdirSync(inputs)) await Deno.writeTextFile(join(inputs, name), "other");
-  });
-  equal(await outcome(lab), "job_failed");
-});
+test(
+  "a run whose upload was overwritten fails, so that none resumes from it",
+  TRAINS,
+  async (lab) => {
+    const client = await lab.client();
+    await client.run(ONE);
+    await client.next("job_metric");
+    await lab.nextLife(async () => {
+      await lab.kill(ONE);
+      const inputs = join(lab.jobFolder(ONE), "inputs");
+      for (const name of readdirSync(inputs)) await Deno.writeTextFile(join(inputs, name), "other");
+    });
+    equal(await outcome(lab), "job_failed");
+  },
+);

@@ -182,7 +182,6 @@ export class WorkerJobs {
       case "transfer_want":
       case "transfer_block":
       case "transfer_credit":
-      case "transfer_digest":
       case "transfer_done":
       case "transfer_failed":
         return;
