@@ -288,7 +288,7 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
     },
     {
       name: "completion",
-      purpose: "Print a shell completion script",
+      purpose: "Print a completion script for bash, zsh, fish, nu or pwsh",
       keepsRights: true,
       load: async () => (await import("./completion.ts")).completionCommand(COMMANDS),
     },

@@ -11,7 +11,7 @@ export const failoverOptions = {
   failoverAfter: optional(
     option("--failover-after", secondsValue(2, 86_400), {
       description:
-        message`How long a worker can be offline before the job moves to another worker (default: 30)`,
+        message`How long a worker can be offline before the job moves to another worker (default: 30, or never for run and with --worker)`,
     }),
   ),
   noFailover: toggle("--no-failover", message`Never move or back up the job to another worker`),

@@ -36,7 +36,7 @@ export const WORKER_EXITS = [
 /** The description of each exit code in `--help`. */
 export const EXIT_MEANINGS: Readonly<Record<ExitName, string>> = {
   ok: "done",
-  jobFailed: "the job failed or was cancelled",
+  jobFailed: "the job failed, was cancelled, or has no worker left",
   usage: "invalid arguments or settings",
   badInput: "the input file cannot be used",
   serverUnreachable: "cannot reach the signaling server",

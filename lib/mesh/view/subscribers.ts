@@ -116,7 +116,7 @@ export class Subscribers {
     send(this.#parts.outbox, linkId, { type: "watch_refused", reason });
   }
 
-  /** Ends a subscription, on request or because its link closed. */
+  /** Ends the subscription of a link that has closed. */
   unwatch(linkId: LinkId): void {
     this.#subscribers.delete(linkId);
   }

@@ -29,7 +29,10 @@ export const COMMAND_OUTPUT = {
       ],
       keepers: ["list", "The workers that can run it or serve its results without your computer"],
       downloaded: ["boolean or null", "Its results were downloaded."],
-      expires_at_ms: ["number or null", "Always null, because results do not expire"],
+      expires_at_ms: [
+        "number or null",
+        "Always null, because results stay until they are downloaded",
+      ],
       failure: ["text or null", "Why it has failed"],
       start_error: ["text or null", "Why the last attempt to start it failed"],
       waits_for: ["list", "The tasks whose results it needs and cannot get yet"],

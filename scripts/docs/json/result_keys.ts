@@ -147,7 +147,10 @@ export const RESULTS = {
       ...SCORES,
       val_loss: ["number or null", "The lowest validation loss of all epochs"],
       validation_frames: VALIDATION_FRAMES,
-      validation_file: ["text or null", "Their files, separated by a semicolon and a space"],
+      validation_file: [
+        "text or null",
+        "The labels files of its validation frames, separated by a semicolon and a space",
+      ],
       validation_overlap: ["text or null", OVERLAP],
       test_map: ["number or null", "The mAP on its test labels, which does not affect the rank"],
       test_error_median_px: ["number or null", "The median error on those labels"],
