@@ -17,7 +17,12 @@ export class WirePeer implements AsyncDisposable {
   private constructor(url: string, peerId: string) {
     this.peerId = peerId;
     this.#socket = new WebSocket(`${url.replace("http", "ws")}/ws`);
-    this.#socket.onmessage = ({ data }) => this.#frames.push(frameSchema.parse(JSON.parse(data)));
+    this.#socket.onmessage = ({ data }) => {
+      const frame = frameSchema.parse(JSON.parse(data));
+      this.#frames.push(frame);
+      // The server drops a peer that is silent for a minute, which one step can take on a busy machine.
+      if (frame.type === "ping") this.send({ type: "pong" });
+    };
     this.#socket.onclose = () => this.#closed.resolve();
   }
 

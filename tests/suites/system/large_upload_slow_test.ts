@@ -1,4 +1,4 @@
-/** Sends an input that is hashed on a thread to a real worker. The test holds the hash back. */
+/** Tests how large inputs reach real workers. */
 
 import { deepEqual, equal } from "node:assert/strict";
 import { globSync } from "node:fs";
@@ -12,7 +12,8 @@ import { THREADED_BYTES_MIN } from "../../../lib/files/transfer/threaded_digest.
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { HANG_MS } from "./harness/condition.ts";
 import { appendNoise } from "./harness/copy_trainer.ts";
-import { onStage, type Stage } from "./harness/stage.ts";
+import { onLaptop } from "./harness/failover_scene.ts";
+import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { installStandIn } from "./harness/stand_in_sleap_nn.ts";
 
 function clientOf({ lab, folder }: Stage): Room {
@@ -70,4 +71,21 @@ Deno.test("e2e: a large job is recorded before its first byte is sent", () =>
     deepEqual({ partsWhileHashing, journals }, { partsWhileHashing: 0, journals: 1 });
     const trainedOn = await Deno.readTextFile(join(request.outputFolder, "best.ckpt"));
     equal(trainedOn, `${digest.sha256}  -\n`);
+  }));
+
+Deno.test("e2e: a package that another worker has is copied from there, not from the laptop", () =>
+  onStage("auto", async (stage) => {
+    const [first] = await stage.workers([{ name: "a" }, { name: "b" }]);
+    const file = await stage.package();
+    await appendNoise(file, 51_000_000);
+    const { size } = await Deno.stat(file);
+    const trainOn = async (worker: string) => {
+      const args = ["--runner", "demo", "--epochs", "1", "--worker", worker, "--output", worker];
+      const train = onLaptop(stage, "train", file, ...args);
+      await endsWith(train, 0, HANG_MS);
+      const last = (name: string) => train.lines.findLast(({ event }) => event === name) ?? {};
+      return [last("uploaded")["bytes"], last("gathered")["bytes"], last("gathered")["from"]];
+    };
+    deepEqual(await trainOn("a"), [size, undefined, undefined]);
+    deepEqual(await trainOn("b"), [0, size, first?.peerId]);
   }));
