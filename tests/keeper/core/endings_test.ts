@@ -290,7 +290,8 @@ Deno.test("endings: a downloaded task is remembered for longer if it alone says 
 
 Deno.test("endings: a result that is out of reach is not made again in a cancelled batch", () => {
   const done = run(1, "succeeded", { copies: [A.peer_id] });
-  const [first, second] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const first = taskIdIn(INFO.id, 1);
+  const second = taskIdIn(INFO.id, 2);
   const tasks = [
     task({ request: "cancel", job_request: "cancel" }, { id: first, count: 2 }),
     task({ runs: [done] }, { id: second, count: 2 }),
