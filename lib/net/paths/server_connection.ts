@@ -44,7 +44,8 @@ export interface ServerResponse {
 
 /** Options for one connection. */
 export interface ConnectionChoices extends Pick<ConnectionOptions, "rejectUnauthorized"> {
-  readonly isPlain?: true | undefined;
+  /** Skips TLS at an `http://` address. */
+  readonly isPlain?: boolean | undefined;
   /** Called whenever TCP has connected, before a handshake. */
   readonly connected?: (() => void) | undefined;
 }

@@ -33,15 +33,18 @@ export function openServerSocket(options: SocketOptions): ServerSocket {
   if (roomId !== undefined) url.searchParams.set("room", roomId);
   url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
   const closed = new AbortController();
+  // Relayed frames are sealed already, and the request spends its ticket. TLS would hide nothing of
+  // use, and would double the server's work.
+  const isRelay = path === "/relay";
   // Deno's own WebSocket leaves Nagle's algorithm on, which made a relayed query take 44 ms instead
   // of 1. Do not set `handshakeTimeout`: callers have their own deadline, and on Deno 2.7 that
   // option ends the process after a refused connection.
   const socket = new WebSocket(url, {
     maxPayload: frameBytesMax,
     perMessageDeflate: false,
-    ...(path === "/relay" ? { generateMask: noMask } : {}),
+    ...(isRelay ? { generateMask: noMask } : {}),
     ...(ticket === undefined ? {} : { headers: { authorization: `Bearer ${ticket}` } }),
-    ...connectionOptions({ server, authority }, closed.signal, { connected }),
+    ...connectionOptions({ server, authority }, closed.signal, { connected, isPlain: isRelay }),
     ...(connected && { finishRequest: (request) => sendUpgrade(request, connected) }),
   });
   socket.once("close", () => closed.abort());

@@ -12,13 +12,20 @@ import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { enter } from "../../../lib/cli/dispatch.ts";
 import { requestServer } from "../../../lib/net/paths/server_connection.ts";
 import { openServerSocket } from "../../../lib/net/paths/server_socket.ts";
+import { Session } from "../../../lib/remote/room/session.ts";
+import { WorkerClient } from "../../../lib/remote/room/worker_client.ts";
+import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { limitsWith } from "../../../signaling/guard/limits.ts";
 import { RelayTunnels } from "../../../signaling/http/relay_tunnel.ts";
 import { listen } from "../../../signaling/http/listener.ts";
 import { startSignaling } from "../../../signaling/server.ts";
 import { fakeIo } from "../../cli/fake_io.ts";
+import { OfferingBackend } from "../../remote/room/memory_room.ts";
 import { CERTIFICATE, CERTIFICATE_KEY } from "../../signaling/test_certificate.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
+import { SignalingLab } from "../../support/signaling_lab.ts";
+import { Process } from "../room/worker_process.ts";
 
 /** A TCP port on loopback that records all that it receives and sends. */
 class Front implements AsyncDisposable {
@@ -116,7 +123,41 @@ Deno.test("a listener learns no token, name or path from commands at an http:// 
   match(tap.heard, /GET \/health HTTP\/1/, "The tap can read plain HTTP");
 });
 
-Deno.test("a relay's ticket is unreadable on its way to a server, and on to the next", async () => {
+Deno.test("a listener learns only spent tickets from a relayed link", () =>
+  SignalingLab.with(async (lab) => {
+    await automergeReady();
+    await using tap = await tapOf(lab.room.server);
+    const room = { ...lab.room, server: tap.url };
+    const identity = temporaryIdentity();
+    const worker = new Process(room, new OfferingBackend(), identity, "vole-rig", 1);
+    await until("the worker", () => worker.isRegistered);
+    const { signal } = new AbortController();
+    const options = {
+      room,
+      identity: temporaryIdentity(),
+      iceServers: [],
+      log: SILENT_LOG,
+      signal,
+    };
+    const session = await Session.open(options);
+    const reach = { backend: new OfferingBackend(), session, options };
+    const link = await WorkerClient.open(identity.peerIdOf("vole-rig"), reach, { lost() {} });
+    equal((await link.discover({})).total_count, 1);
+
+    const words = [room.roomId, room.token, room.secret, "vole-rig", "gpu_memory_mb"];
+    deepEqual(words.filter((word) => tap.heard.includes(String(word))), []);
+    const answers = [];
+    for (const [, ticket] of tap.heard.matchAll(/Bearer (\S+)/g)) {
+      const at = { server: lab.room.server, authority: undefined, path: "/relay" } as const;
+      answers.push(...await once(openServerSocket({ ...at, frameBytesMax: 100, ticket }), "error"));
+    }
+    equal(answers.length, 2);
+    for (const answer of answers) match(answer.message, /401/);
+    await worker.peer.leave();
+    await session.close();
+  }));
+
+Deno.test("a relay's ticket is unreadable between the servers of a cluster", async () => {
   const tickets: unknown[] = [];
   await using issuer = await ownPort(({ headers }, connection) => {
     tickets.push(headers.authorization);
@@ -125,12 +166,11 @@ Deno.test("a relay's ticket is unreadable on its way to a server, and on to the 
   await using between = await tapOf(issuer.url);
   const tunnels = new RelayTunnels(() => new URL(between.url).host, limitsWith({}), SILENT_LOG);
   await using first = await ownPort((...request) => void tunnels.take(...request));
-  await using before = await tapOf(first.url);
-  const at = { server: before.url, authority: undefined, path: "/relay" } as const;
+  const at = { server: first.url, authority: undefined, path: "/relay" } as const;
   await once(openServerSocket({ ...at, frameBytesMax: 100, ticket: "admit-one" }), "error");
   tunnels.close();
   deepEqual(tickets, ["Bearer admit-one"]);
-  doesNotMatch(before.heard + between.heard, /admit-one|relay/);
+  doesNotMatch(between.heard, /admit-one|relay/);
 });
 
 Deno.test("a plain server is used at once, and encrypted as soon as it is upgraded", async () => {
