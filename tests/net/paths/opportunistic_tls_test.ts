@@ -147,7 +147,7 @@ Deno.test("a listener learns only spent tickets from a relayed link", () =>
     const words = [room.roomId, room.token, room.secret, "vole-rig", "gpu_memory_mb"];
     deepEqual(words.filter((word) => tap.heard.includes(String(word))), []);
     const answers = [];
-    for (const [, ticket] of tap.heard.matchAll(/Bearer (\S+)/g)) {
+    for (const [, ticket = ""] of tap.heard.matchAll(/Bearer (\S+)/g)) {
       const at = { server: lab.room.server, authority: undefined, path: "/relay" } as const;
       answers.push(...await once(openServerSocket({ ...at, frameBytesMax: 100, ticket }), "error"));
     }
