@@ -27,9 +27,9 @@ function addonParts(binary: string): Component[] {
   const gcc = github("gcc-mirror/gcc", "GPL-3.0-or-later WITH GCC-exception-3.1");
   return [
     versioned(openssl, binary, /OpenSSL (\d+\.\d+\.\d+[a-z]*) +\d+ \w{3} \d{4}/, "openssl"),
-    { ...github("paullouisageneau/libdatachannel", "MPL-2.0"), version: "0.24.6" },
+    { ...github("paullouisageneau/libdatachannel", "MPL-2.0"), version: "0.25.1" },
     // The submodules of that libdatachannel. Two are at commits without a tag.
-    { ...github("paullouisageneau/libjuice", "MPL-2.0"), version: "1.7.4" },
+    { ...github("paullouisageneau/libjuice", "MPL-2.0"), version: "1.7.7" },
     {
       ...github("cisco/libsrtp", "BSD-3-Clause", "2001-2017 Cisco Systems, Inc."),
       version: "2.8.0",
@@ -37,7 +37,7 @@ function addonParts(binary: string): Component[] {
     {
       ...github("paullouisageneau/usrsctp", "BSD-3-Clause"),
       copyright: "2015 Randall Stewart and Michael Tuexen",
-      version: "fec583d5",
+      version: "b80710d0",
     },
     { ...github("SergiusTheBest/plog", "MIT", "2022 Sergey Podobry"), version: "94899e0b" },
     github("nodejs/node-addon-api", "MIT", "2017 Node.js API collaborators"),
@@ -141,7 +141,7 @@ const REVIEWED = new Map([
   ["@zip.js/zip.js@2.54.0", zipParts],
   ["h5wasm@0.10.3", hdf5Parts],
   ["mediainfo.js@0.3.9", mediaInfoParts],
-  ...TARGETS.map(({ addon }) => [`${addon}@0.33.7`, addonParts] as const),
+  ...TARGETS.map(({ addon }) => [`${addon}@0.34.0`, addonParts] as const),
 ]);
 
 /**

@@ -65,7 +65,7 @@ Deno.test("a part without a licence file needs a copyright holder, and gets the 
 
 Deno.test("the binary decides OpenSSL's version, and which crates need a review", () => {
   const openssl = (binary: string) => {
-    const [part] = embeddedParts("@node-datachannel/linux-x64-gnu@0.33.7", binary);
+    const [part] = embeddedParts("@node-datachannel/linux-x64-gnu@0.34.0", binary);
     return [part?.version, part?.license];
   };
   deepEqual(openssl("OpenSSL 3.3.1 4 Jun 2024"), ["3.3.1", "Apache-2.0"]);

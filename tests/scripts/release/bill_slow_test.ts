@@ -57,7 +57,7 @@ Deno.test({
         dependsOn.some((part) => part.startsWith("openssl@3."));
       deepEqual(
         dependencies.filter(hasOpenSsl).map(({ ref }) => ref),
-        TARGETS.map(({ addon }) => `${addon}@0.33.7`).sort(),
+        TARGETS.map(({ addon }) => `${addon}@0.34.0`).sort(),
       );
       ok(components.some(({ cpe }) => cpe?.startsWith("cpe:2.3:a:openssl:openssl:3.")));
     }),

@@ -180,7 +180,8 @@ export class NativeLink implements Link {
       else this.#unsent.push(signal);
     });
     peer.onStateChange((state) => {
-      if (state === "failed" || state === "disconnected") {
+      // On an open link, `disconnected` means that the peer has closed. It can overtake that close.
+      if (state === "failed" || (state === "disconnected" && this.#life.phase !== "open")) {
         this.#life.lost();
         this.#tearDown();
       } else if (state === "closed") {
