@@ -12,20 +12,15 @@ import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { enter } from "../../../lib/cli/dispatch.ts";
 import { requestServer } from "../../../lib/net/paths/server_connection.ts";
 import { openServerSocket } from "../../../lib/net/paths/server_socket.ts";
-import { Session } from "../../../lib/remote/room/session.ts";
-import { WorkerClient } from "../../../lib/remote/room/worker_client.ts";
-import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { limitsWith } from "../../../signaling/guard/limits.ts";
 import { RelayTunnels } from "../../../signaling/http/relay_tunnel.ts";
 import { listen } from "../../../signaling/http/listener.ts";
 import { startSignaling } from "../../../signaling/server.ts";
 import { fakeIo } from "../../cli/fake_io.ts";
-import { OfferingBackend } from "../../remote/room/memory_room.ts";
 import { CERTIFICATE, CERTIFICATE_KEY } from "../../signaling/test_certificate.ts";
-import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
-import { Process } from "../room/worker_process.ts";
+import { relayedLink } from "./relayed_link.ts";
 
 /** A TCP port on loopback that records all that it receives and sends. */
 class Front implements AsyncDisposable {
@@ -125,23 +120,9 @@ Deno.test("a listener learns no token, name or path from commands at an http:// 
 
 Deno.test("a listener learns only spent tickets from a relayed link", () =>
   SignalingLab.with(async (lab) => {
-    await automergeReady();
     await using tap = await tapOf(lab.room.server);
     const room = { ...lab.room, server: tap.url };
-    const identity = temporaryIdentity();
-    const worker = new Process(room, new OfferingBackend(), identity, "vole-rig", 1);
-    await until("the worker", () => worker.isRegistered);
-    const { signal } = new AbortController();
-    const options = {
-      room,
-      identity: temporaryIdentity(),
-      iceServers: [],
-      log: SILENT_LOG,
-      signal,
-    };
-    const session = await Session.open(options);
-    const reach = { backend: new OfferingBackend(), session, options };
-    const link = await WorkerClient.open(identity.peerIdOf("vole-rig"), reach, { lost() {} });
+    const { worker, session, link } = await relayedLink(room, "vole-rig");
     equal((await link.discover({})).total_count, 1);
 
     const words = [room.roomId, room.token, room.secret, "vole-rig", "gpu_memory_mb"];

@@ -1,15 +1,13 @@
 /** Tests links between peers that can reach a real server but not each other. */
 
 import { equal, match } from "node:assert/strict";
-import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { Session } from "../../../lib/remote/room/session.ts";
-import { WorkerClient } from "../../../lib/remote/room/worker_client.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { OfferingBackend } from "../../remote/room/memory_room.ts";
 import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { Process } from "../room/worker_process.ts";
+import { relayedLink } from "./relayed_link.ts";
 
 await automergeReady();
 
@@ -28,27 +26,7 @@ Deno.test("relay: workers that cannot reach each other still form one mesh", () 
 
 Deno.test("relay: a client queries a worker through the server's relay", () =>
   SignalingLab.with(async ({ room }) => {
-    const { signal } = new AbortController();
-    const identity = temporaryIdentity();
-    const worker = new Process(room, new OfferingBackend(), identity, "gpu", 1);
-    await until("the worker", () => worker.isRegistered);
-    const options = {
-      room,
-      identity: temporaryIdentity(),
-      iceServers: [],
-      log: SILENT_LOG,
-      signal,
-    };
-    const session = await Session.open({ ...options, log: SILENT_LOG });
-    const lost: string[] = [];
-    const handlers = {
-      lost: ({ message }: Error) => lost.push(message),
-    };
-    const link = await WorkerClient.open(identity.peerIdOf("gpu"), {
-      backend: new OfferingBackend(),
-      session,
-      options,
-    }, handlers);
+    const { worker, session, link, lost } = await relayedLink(room, "gpu");
     equal(link.backend, "websocket");
     equal(link.link.info().path, "relay");
     equal((await link.discover({})).total_count, 1);
