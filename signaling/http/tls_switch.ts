@@ -3,6 +3,7 @@
 import type { Buffer } from "node:buffer";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
+import { nextTick } from "node:process";
 import { createServer, type TlsOptions } from "node:tls";
 import type { IdleTimeout } from "../guard/idle_timeout.ts";
 
@@ -25,19 +26,25 @@ export function answerTlsToo(server: Server, options: TlsOptions, idleTimeout: I
     serve(connection);
   });
   secureServer.on("tlsClientError", (_error, connection) => connection.destroy());
+  const passOn = (connection: Socket, isTls: boolean) => {
+    if (connection.destroyed) return;
+    if (isTls) {
+      idleTimeout.clear(connection);
+      secureServer.emit("connection", connection);
+    } else {
+      serve(connection);
+      connection.resume();
+    }
+  };
   server.removeAllListeners("connection");
   server.on("connection", (connection: Socket) => {
     const drop = () => connection.destroy();
     connection.on("error", drop).once("end", drop);
     connection.once("data", (first: Buffer) => {
       connection.off("end", drop).pause().unshift(first);
-      if (first[0] === HANDSHAKE_RECORD) {
-        idleTimeout.clear(connection);
-        secureServer.emit("connection", connection);
-      } else {
-        serve(connection);
-        connection.resume();
-      }
+      // Both servers read the socket directly, and fetch the bytes that were put back a tick later.
+      // Deno reads on without a tick in between, so a second packet would overtake the first.
+      nextTick(passOn, connection, first[0] === HANDSHAKE_RECORD);
     });
   });
 }
