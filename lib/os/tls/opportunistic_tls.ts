@@ -16,8 +16,22 @@ import { PORT_NAME } from "./port_certificate.ts";
  * which reads up to the end of the headers refuses that message, and does not wait for more.
  */
 const PROTOCOLS = ["http/1.1", "\r\n\r\n"];
-/** An answer that is not TLS, or the refusal of a TLS server that is not ours. */
-const REFUSAL_CODE = /^ERR_SSL_(WRONG_VERSION_NUMBER$|.*_ALERT_)/;
+/** The code for an answer that is not TLS. */
+const NOT_TLS = "ERR_SSL_WRONG_VERSION_NUMBER";
+/**
+ * The alerts with which another TLS server turns down our offer, as rustls names them. Servers in Go
+ * send `InternalError` if they have no certificate for a name. Any other alert may come from our own
+ * server, after a damaged message. Deno gives alerts of both kinds the same code.
+ */
+const REFUSING_ALERTS = [
+  "AccessDenied",
+  "HandshakeFailure",
+  "InsufficientSecurity",
+  "InternalError",
+  "NoApplicationProtocol",
+  "ProtocolVersion",
+  "UnrecognisedName",
+];
 
 /**
  * False in test builds. Their runtime, Deno 2.7, can neither start TLS on an open socket nor send a
@@ -27,7 +41,7 @@ export const CAN_TAKE_OVER_SOCKETS: boolean = !Deno.version.deno.startsWith("2.7
 
 /**
  * Returns an encrypted connection, or a plain one if the other side has answered that it has no TLS
- * of ours. Silence and a broken connection prove nothing, and never lead to a plain one.
+ * of ours. Silence, a broken connection and a damaged handshake never lead to a plain one.
  *
  * @param open Opens a TCP connection to the server. It is called again for the plain one.
  * @throws {Error} If a connection fails, or the reason of `signal`.
@@ -79,5 +93,6 @@ async function isOwnTls(secure: TLSSocket, signal: AbortSignal): Promise<boolean
 }
 
 function isRefusal(error: Error): boolean {
-  return "code" in error && REFUSAL_CODE.test(String(error.code));
+  return "code" in error && error.code === NOT_TLS ||
+    REFUSING_ALERTS.some((name) => error.message.endsWith(`alert: ${name}`));
 }

@@ -206,6 +206,40 @@ Deno.test("a closed or silent connection never leads to a plain one", async () =
   deepEqual([closing.connections, silent.connections], [1, 1]);
 });
 
+Deno.test("an alert leads to a plain connection only if it refuses the offer", async () => {
+  // The numbers are those of RFC 8446, section 6.
+  const refusing = [40, 49, 70, 71, 80, 112, 120];
+  const others = [0, 10, 20, 22, 47, 50, 51, 90, 109, 110, 200];
+  const plain = [];
+  for (const alert of [...refusing, ...others]) {
+    await using front = await Front.open((socket, { connections }) =>
+      socket.once(
+        "data",
+        () =>
+          socket.end(connections === 1 ? Uint8Array.of(21, 3, 3, 0, 2, 2, alert) : PLAIN_ANSWER),
+      )
+    );
+    const [outcome] = await Promise.allSettled([ask(front.url)]);
+    equal(front.connections, outcome.status === "fulfilled" ? 2 : 1);
+    if (outcome.status === "fulfilled") plain.push(alert);
+  }
+  deepEqual(plain, refusing);
+});
+
+Deno.test("a handshake that reaches our own port damaged does not lead to a plain connection", async () => {
+  await using port = await ownPort();
+  await using front = await Front.open((socket, front) =>
+    socket.once("data", (hello: Buffer) => {
+      // This byte is the length of the session's ID, which is at most 32.
+      if (front.connections === 1) hello[43] = 255;
+      socket.pause().unshift(hello);
+      front.pass(socket, Number(new URL(port.url).port));
+    })
+  );
+  await rejects(ask(front.url), /alert/);
+  doesNotMatch(front.heard, /secret/);
+});
+
 Deno.test("an https:// address does not accept a certificate that the server has made", async () => {
   await using port = await ownPort();
   const io = fakeIo({ env: { SLEAP_RTC_HOME: "no-such-folder" } });
