@@ -13,6 +13,7 @@ import type { Executables } from "../sleap/runner/runner_command.ts";
 import { FailoverService } from "./failover_service.ts";
 import { FolderGuard } from "./folder_guard.ts";
 import type { ShutdownMode } from "./jobs/job_executor.ts";
+import { isSharedThroughMps } from "./gpu/mps.ts";
 import { JobService } from "./jobs/job_service.ts";
 import type { TestedSlots } from "./self_test_runner.ts";
 import { STEP_MS } from "./shutdown_waits.ts";
@@ -65,6 +66,9 @@ export class JobHost implements AsyncDisposable {
       changed,
       workChanged: (work, wasIdle) => this.#onWork(work, wasIdle),
       cpuJobsChanged: () => this.#onCpuJobs(),
+      // A job in the sandbox cannot reach an MPS server.
+      canShare: async (processes) =>
+        options.sandbox === undefined && await isSharedThroughMps(processes, Deno.env.get),
       tested: (slot) => this.trainer.selfTest.watch?.propertiesOf(slot) ?? {},
     });
     this.service = new JobService({

@@ -14,7 +14,7 @@ import { CPU_SLOTS_MAX } from "../protocol/worker/slots.ts";
 import type { CurrentJob, Properties, SlotWork } from "../protocol/worker/worker.ts";
 import type { Gpu } from "./gpu/gpu.ts";
 import type { GpuOutage } from "./gpu/gpu_outage.ts";
-import { type GpuSlot, GpuWatch } from "./gpu/gpu_watch.ts";
+import { type GpuSlot, GpuWatch, type GpuWatchOptions } from "./gpu/gpu_watch.ts";
 import { gpuProperties, type GpuStatus } from "./gpu/gpu_properties.ts";
 import { JobGpu } from "./jobs/job_gpu.ts";
 
@@ -35,6 +35,7 @@ export interface WorkerSlotsOptions {
   /** Called with the new status of each slot, and whether no job held a slot before. */
   readonly workChanged?: (work: readonly SlotWork[], wasIdle: boolean) => void;
   readonly cpuJobsChanged?: () => void;
+  readonly canShare?: GpuWatchOptions["canShare"];
   /** Returns what the self-test adds to the properties of a slot. */
   readonly tested: (position: number) => Properties;
 }
@@ -134,7 +135,7 @@ export class WorkerSlots {
     keepsModel: (position: number) => boolean,
     failed: (gpu: Gpu, outage: GpuOutage) => void,
   ): Promise<void> {
-    const { clock, log, changed } = this.#options;
+    const { clock, log, changed, canShare } = this.#options;
     for (const [position, slot] of this.#slots.entries()) {
       if (slot.device === undefined) continue;
       // In maintenance, the self-test or the remains of a job may be on the GPU. The first reading
@@ -153,6 +154,7 @@ export class WorkerSlots {
         log,
         own,
         isBusy,
+        canShare,
         isPaused: () => this.#isDrained && !this.isBusy(position),
         onChange,
         onFaultChange: () => this.#limitHold(),

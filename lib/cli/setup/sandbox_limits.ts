@@ -4,15 +4,9 @@ import type { Log } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { CLOSED_TO_JOBS, type MountTable } from "../../files/mounts/mount_table.ts";
 import type { Environment } from "../../settings/config.ts";
+import { mpsVariable } from "../../worker/gpu/mps.ts";
 import type { Sandbox } from "../../worker/trainer/sandbox.ts";
 import type { OfferedSlot } from "../../worker/worker_slots.ts";
-
-/** Schedulers and owners set these to give a process its share of a GPU, or to select an MPS server. */
-const MPS_VARIABLES = [
-  "CUDA_MPS_ACTIVE_THREAD_PERCENTAGE",
-  "CUDA_MPS_PINNED_DEVICE_MEM_LIMIT",
-  "CUDA_MPS_PIPE_DIRECTORY",
-];
 
 /** Returns the mounts as jobs see them, and warns of each that they cannot enter at all. */
 export async function mountsInSandbox(
@@ -38,7 +32,7 @@ export function refuseMps(
   slots: readonly Pick<OfferedSlot, "memoryMb">[],
   env: Environment,
 ): void {
-  const name = MPS_VARIABLES.find((name) => env(name));
+  const name = mpsVariable(env);
   if (name === undefined || slots.every(({ memoryMb }) => memoryMb === 0)) return;
   throw new UsageError(
     `${name} is set, but jobs in the sandbox cannot reach MPS, and would exceed their share of the GPU. Add --sandbox off, or unset the variable if the GPU is not shared through MPS.`,

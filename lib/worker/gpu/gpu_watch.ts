@@ -4,7 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, SECOND_MS } from "../../base/time.ts";
 import { type ForeignUse, foreignUseOf } from "./foreign_use.ts";
-import type { Gpu, GpuReading, GpuSource } from "./gpu.ts";
+import type { Gpu, GpuProcess, GpuReading, GpuSource } from "./gpu.ts";
 import { extendOutage, type GpuOutage } from "./gpu_outage.ts";
 import { type ProcessLookup, processOwnerOf } from "./ownership.ts";
 import { failedStatus, type GpuStatus, workingStatus } from "./gpu_properties.ts";
@@ -27,6 +27,8 @@ export interface GpuWatchOptions {
   readonly own: () => readonly number[];
   /** Whether the worker may have a process on the GPU. */
   readonly isBusy: () => boolean;
+  /** Whether a job can use a GPU in exclusive mode beside these processes. By default, it cannot. */
+  readonly canShare?: ((processes: readonly GpuProcess[]) => Promise<boolean>) | undefined;
   /** While this holds, the GPU is not polled. */
   readonly isPaused?: () => boolean;
   /** Called with each status to publish to the room. */
@@ -151,11 +153,11 @@ export class GpuWatch {
 
 /** Turns the successive readings of one GPU into statuses, by looking up its processes. */
 class ReadingInterpreter {
-  readonly #options: Pick<GpuWatchOptions, "own" | "lookUp">;
+  readonly #options: Pick<GpuWatchOptions, "own" | "lookUp" | "canShare">;
   readonly #names = new ProgramNames();
   #use: ForeignUse | undefined;
 
-  constructor(options: Pick<GpuWatchOptions, "own" | "lookUp">) {
+  constructor(options: Pick<GpuWatchOptions, "own" | "lookUp" | "canShare">) {
     this.#options = options;
   }
 
@@ -170,6 +172,8 @@ class ReadingInterpreter {
       });
     }
     this.#use = foreignUseOf(reading, processes, { isBusy, previous: this.#use });
-    return workingStatus(reading, this.#use, await this.#names.describe(this.#use));
+    const isExclusive = reading.isExclusive === true && !await this.#options.canShare?.(processes);
+    const name = await this.#names.describe(this.#use);
+    return workingStatus({ ...reading, isExclusive }, this.#use, name);
   }
 }

@@ -2,12 +2,14 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { userInfo } from "node:os";
+import { join } from "node:path";
 import type { LogLevel } from "../../../lib/base/log.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import type { Gpu, GpuReading, GpuSource } from "../../../lib/worker/gpu/gpu.ts";
 import { GpuWatch } from "../../../lib/worker/gpu/gpu_watch.ts";
 import type { GpuStatus } from "../../../lib/worker/gpu/gpu_properties.ts";
-import { until } from "../../support/condition.ts";
+import { isSharedThroughMps } from "../../../lib/worker/gpu/mps.ts";
+import { until, withFolder } from "../../support/condition.ts";
 
 const GPU: Gpu = {
   state: "well",
@@ -166,6 +168,37 @@ Deno.test({
       fault: null,
     });
   },
+});
+
+Deno.test({
+  name: "GPU watch: in exclusive mode, any other program but a reachable MPS server locks the GPU",
+  ignore: Deno.build.os !== "linux",
+  fn: () =>
+    withFolder(async (folder) => {
+      const start = (program: string) => new Deno.Command(program, { args: ["600"] }).spawn();
+      await Deno.symlink("/bin/sleep", join(folder, "nvidia-cuda-mps-server"));
+      await using server = start(join(folder, "nvidia-cuda-mps-server"));
+      await using colleague = start("sleep");
+      const isLocked = async (pid: number, variables?: Record<string, string>) => {
+        const gpu = { ...GPU, isExclusive: true, processes: [{ pid, memoryMb: 28 }] };
+        await using watch = await GpuWatch.begin({ source: new Driver(), gpu }, {
+          clock: systemClock,
+          log: { write: () => {} },
+          own: () => [],
+          isBusy: () => false,
+          canShare: variables && ((all) => isSharedThroughMps(all, (name) => variables[name])),
+          onChange: () => {},
+          onOutage: () => {},
+        });
+        return watch.status.isLockedByOthers === true;
+      };
+      const hiddenPid = 4_000_000;
+      equal(await isLocked(server.pid, {}), false);
+      equal(await isLocked(hiddenPid, { CUDA_MPS_PIPE_DIRECTORY: "/mps" }), false);
+      equal(await isLocked(server.pid), true);
+      equal(await isLocked(colleague.pid, {}), true);
+      equal(await isLocked(hiddenPid, {}), true);
+    }),
 });
 
 Deno.test("GPU watch: one good reading ends an outage", async () => {
