@@ -31,6 +31,8 @@ const MIG_ENABLED = 1;
 const WDDM = 0;
 /** Buffer size for a name, version or UUID (`NVML_DEVICE_UUID_V2_BUFFER_SIZE`). */
 const TEXT_BYTES = 96;
+/** The first field of `nvmlMemory_v2_t`: the structure's size, and its version in the top byte. */
+const MEMORY_V2 = 40n | 2n << 24n;
 const MEBIBYTE = 1024n * 1024n;
 /** Maximum GPUs per machine. Higher: a bogus count is trusted; lower: large machines lose GPUs. */
 const GPUS_MAX = 64;
@@ -205,13 +207,7 @@ class Nvml implements NvmlSession {
     const modes = await this.#modes(gpu);
     const reason = modeFault(modes);
     if (reason !== undefined) return { state: "failed", index: index[0] ?? 0, uuid, reason };
-    const memory = new BigUint64Array(3);
-    await this.#library.ask(
-      "read the memory usage",
-      [memory],
-      symbols.nvmlDeviceGetMemoryInfo(gpu, memory),
-    );
-    const [total = 0n, free = 0n, used = 0n] = memory;
+    const { total, free, used } = await this.#memory(gpu);
     // A GPU that requires a reset may say so only when it is asked for a sensor's value.
     await this.#optionalNumber(
       "read the performance state",
@@ -237,6 +233,25 @@ class Nvml implements NvmlSession {
       utilizationPercent: await this.#utilization(gpu),
       ...describeSharing(modes, await this.#processes(gpu)),
     };
+  }
+
+  /**
+   * The first version of this call counts the memory that the driver reserves as used. Like
+   * `nvidia-smi`, the second does not.
+   */
+  async #memory(gpu: bigint): Promise<Record<"total" | "free" | "used", bigint>> {
+    const { nvmlDeviceGetMemoryInfo, nvmlDeviceGetMemoryInfo_v2 } = this.#library.symbols;
+    const what = "read the memory usage";
+    if (nvmlDeviceGetMemoryInfo_v2 === null) {
+      const memory = new BigUint64Array(3);
+      await this.#library.ask(what, [memory], nvmlDeviceGetMemoryInfo(gpu, memory));
+      const [total = 0n, free = 0n, used = 0n] = memory;
+      return { total, free, used };
+    }
+    const memory = BigUint64Array.of(MEMORY_V2, 0n, 0n, 0n, 0n);
+    await this.#library.ask(what, [memory], nvmlDeviceGetMemoryInfo_v2(gpu, memory));
+    const [_version, total = 0n, _reserved, free = 0n, used = 0n] = memory;
+    return { total, free, used };
   }
 
   /** 12040 means 12.4. NVML gets it from libcuda, which may not be installed. */

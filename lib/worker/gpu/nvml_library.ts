@@ -33,6 +33,8 @@ const SYMBOLS = {
   nvmlDeviceGetUUID: { ...ASYNC_CALL, parameters: ["u64", "buffer", "u32"] },
   nvmlDeviceGetName: { ...ASYNC_CALL, parameters: ["u64", "buffer", "u32"] },
   nvmlDeviceGetMemoryInfo: { ...ASYNC_CALL, parameters: ["u64", "buffer"] },
+  // Since driver 510.
+  nvmlDeviceGetMemoryInfo_v2: { ...ASYNC_CALL, parameters: ["u64", "buffer"], optional: true },
   nvmlDeviceGetUtilizationRates: { ...ASYNC_CALL, parameters: ["u64", "buffer"] },
   nvmlDeviceGetPerformanceState: { ...ASYNC_CALL, parameters: ["u64", "buffer"], optional: true },
   // Since driver 510. The structure that v2 (driver 460) fills is the same.

@@ -75,6 +75,21 @@ test(
   },
 );
 
+test(
+  "the driver's reserve is not used memory, unless the driver is too old to tell them apart",
+  { COUNT: "1", USED_MB: "1200", RESERVED_MB: "450" },
+  (library) =>
+    withFolder(async (folder) => {
+      const readings = await Promise.all(
+        [library, await stubLibrary(folder, { isOld: true })].map(list),
+      );
+      deepEqual(
+        readings.flat().map((gpu) => gpu.state === "well" && [gpu.memoryUsedMb, gpu.memoryFreeMb]),
+        [[1_200, 22_914], [1_650, 22_914]],
+      );
+    }),
+);
+
 test("one GPU is asked again by its UUID, until it is gone", { COUNT: "2" }, async (library) => {
   const source = await open(library);
   const gpu = { index: 1, uuid: "GPU-bbbb-1" };

@@ -118,16 +118,34 @@ int nvmlDeviceGetName(unsigned long long gpu, char *text, unsigned size) {
   return copy(text, size, position(gpu) == 0 ? "NVIDIA RTX A5000" : "Tesla T4");
 }
 
-int nvmlDeviceGetMemoryInfo(unsigned long long gpu, unsigned long long memory[3]) {
+/* The total, the driver's reserve, and the free and used memory. */
+static int measure(unsigned long long gpu, unsigned long long memory[4]) {
   if (chosen("STUB_NVML_HANG_MS") > 0) usleep(1000 * chosen("STUB_NVML_HANG_MS"));
   if (number("MIG", gpu, 0)) return 4;
   unsigned long long total = number("TOTAL_MB", gpu, 24564);
   unsigned long long used = number("USED_MB", gpu, chosen("STUB_NVML_USED_MB"));
+  unsigned long long reserved = chosen("STUB_NVML_RESERVED_MB");
   memory[0] = total << 20;
-  memory[1] = (total - used) << 20;
-  memory[2] = used << 20;
+  memory[1] = reserved << 20;
+  memory[2] = (total - reserved - used) << 20;
+  memory[3] = used << 20;
   return 0;
 }
+
+int nvmlDeviceGetMemoryInfo(unsigned long long gpu, unsigned long long memory[3]) {
+  unsigned long long parts[4] = {0};
+  int code = measure(gpu, parts);
+  memory[0] = parts[0];
+  memory[1] = parts[2];
+  memory[2] = parts[1] + parts[3];
+  return code;
+}
+
+#ifndef OLD_DRIVER
+int nvmlDeviceGetMemoryInfo_v2(unsigned long long gpu, unsigned long long memory[5]) {
+  return (unsigned)memory[0] == (40 | 2 << 24) ? measure(gpu, memory + 1) : 25;
+}
+#endif
 
 int nvmlDeviceGetComputeMode(unsigned long long gpu, unsigned *mode) {
   *mode = number("COMPUTE_MODE", gpu, 0);
