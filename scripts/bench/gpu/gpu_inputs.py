@@ -11,18 +11,21 @@ import numpy as np
 import sleap_io as sio
 import sleap_nn
 import torch
-from gpu_scene import BITS, BODY, EDGES, MODELS, PAF_STRIDE, SIZE, true_poses
+from gpu_scene import (
+    BITS,
+    BODY,
+    EDGES,
+    ENCODING,
+    MODELS,
+    NOISE_LEVELS,
+    PAF_STRIDE,
+    RATE,
+    SIZE,
+    true_poses,
+)
 from omegaconf import OmegaConf
 from sleap_nn.training.lightning_modules import LightningModel
 from sleap_nn.training.model_trainer import ModelTrainer
-
-RATE, FRAME_BYTES, NOISE_LEVELS = 30, 32_000, 3.0
-ENCODING = {
-    "preset": "superfast",
-    "g": "250",
-    "sc_threshold": "0",
-    "b": str(8 * FRAME_BYTES * RATE),
-}
 
 
 def record(path: Path, is_grey: bool) -> None:

@@ -5,6 +5,13 @@ from typing import Any, NamedTuple
 import numpy as np
 
 FRAMES, SIZE = 500, 1024
+RATE, FRAME_BYTES, NOISE_LEVELS = 30, 32_000, 3.0
+ENCODING = {
+    "preset": "superfast",
+    "g": "250",
+    "sc_threshold": "0",
+    "b": str(8 * FRAME_BYTES * RATE),
+}
 # A picture's top rows show its number in this many bits.
 BITS = 16
 PAF_STRIDE = 8

@@ -1,34 +1,20 @@
 /** Runs the CUDA branches of the real sleap-nn and of the shortcuts, on the device of `strict_cuda.py`. */
 
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
-import { basename, dirname, join } from "node:path";
+import { basename, join } from "node:path";
 import { lacks } from "../../requirements.ts";
 import { LONG_HANG_MS } from "../../suites/system/harness/condition.ts";
-import { layerSleapNn } from "../../suites/system/harness/generated_poses.ts";
 import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 import { SleapNnLab } from "../../suites/system/harness/sleap_nn_lab.ts";
 import { endsWith } from "../../suites/system/harness/stage.ts";
 import { withFolder } from "../../support/condition.ts";
 import { fullSizeTest } from "../../support/test_size.ts";
-import DRIVER from "./nvidia_smi.sh" with { type: "text" };
-import DEVICE from "./strict_cuda.py" with { type: "text" };
-import HOOK from "./strict_hook.py" with { type: "text" };
+import { installStrictDevice } from "./strict_device.ts";
 
 const COMPARISON = join(import.meta.dirname ?? ".", "compared_on_cuda.py");
 const options = { ignore: lacks("sleap-nn", "sleap-io", "bwrap", "user namespaces") };
 
 Deno.env.set("OMP_NUM_THREADS", "1");
-
-/** Returns the folder with the new environment's `python`, `sleap-nn` and `nvidia-smi`. */
-async function installStrictDevice(venv: string): Promise<string> {
-  const sleapNn = await layerSleapNn(venv, Deno.env.get("SLEAP_PYTHON") ?? "", {
-    "strict_hook.pth": "import strict_hook",
-    "strict_hook.py": HOOK,
-    "strict_cuda.py": DEVICE,
-  });
-  await Deno.writeTextFile(join(dirname(sleapNn), "nvidia-smi"), DRIVER, { mode: 0o755 });
-  return dirname(sleapNn);
-}
 
 Deno.test(
   "strict CUDA: the shortcuts change no bit, with each type of model",
