@@ -19,6 +19,8 @@ type VideoTrait =
   | "bridged"
   /** Its extension marks a video's name even within other text. */
   | "common"
+  /** It is a bare stream of pictures, which need not record their times. */
+  | "untimed"
   /** The boundaries of shards cannot be verified in it. */
   | "unsplittable";
 
@@ -35,7 +37,8 @@ const VIDEO_TYPES: Readonly<Record<string, readonly [VideoForm, ...VideoTrait[]]
   "tif tiff": ["tiff", "readable", "unsplittable"],
   "h5 hdf5": ["hdf5", "readable", "unsplittable"],
   "slp": ["labels", "readable", "bridged", "common"],
-  "3gp asf cine dav flv fmf h264 h265 m2ts mjpeg mjpg mts mxf ogv ufmf": ["foreign"],
+  "3gp asf cine dav flv fmf m2ts mts mxf ogv ufmf": ["foreign"],
+  "h264 h265 hevc mjpeg mjpg": ["foreign", "untimed"],
 };
 
 /** Returns the extensions that have any of these forms or traits, joined by `|`. */

@@ -16,6 +16,18 @@ Deno.test("FFmpeg takes the names in the advice for files", () => {
   );
 });
 
+Deno.test("the advice asks for the rate of a stream, and keeps the times of a container", () => {
+  for (const name of ["a.h264", "a.H265", "a.hevc", "a.mjpeg", "a.mjpg"]) {
+    match(videoConversion(name), /`ffmpeg -r RATE -i .*`, where RATE is the camera's/);
+  }
+  for (const name of ["a.wmv", "a.webm", "a.MTS"]) {
+    match(videoConversion(name), /`ffmpeg -i \S+ -fps_mode passthrough -enc_time_base 1\/90000 /);
+  }
+  for (const name of ["a.264", "a.ts", "a"]) {
+    match(videoConversion(name), /`ffmpeg -framerate RATE -i .* leave that option out\.$/);
+  }
+});
+
 Deno.test("a table of DeepLabCut is refused with the command that converts it", () =>
   withFolder(async (folder) => {
     const table = join(folder, "poses.csv");
