@@ -170,6 +170,10 @@ export async function describeInputs(
       ...(shared === undefined ? {} : { shared }),
     });
   }
+  // A folder of images has no entry, and does not follow from images that were renamed.
+  if (!files.some(({ path }) => path === request.spec.package)) {
+    origins.unshift({ path: request.spec.package, place: packagePlace(request) });
+  }
   return { files, origins: compactOrigins(origins) };
 }
 

@@ -3,14 +3,16 @@
  * recognized by content, not by name, and are extracted locally.
  */
 
-import { Buffer } from "node:buffer";
-import { basename, extname, join, resolve } from "node:path";
-import { videoExtensions } from "../../base/video_type.ts";
+import { basename, extname, join, parse, resolve } from "node:path";
+import { videoExtensions, videoPattern } from "../../base/video_type.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { isSystemFile } from "../../base/system_file.ts";
 import { nameKey } from "../../protocol/name/file_name.ts";
+import { compareCodePoints } from "./tables/core/python_text.ts";
+import { someNames } from "../../text/name_list.ts";
 import { unpackZip } from "./archive/unpacking.ts";
+import { orderPictures } from "./core/picture_series.ts";
 import { isHdf5, isZip, SIGNATURE_BYTES } from "./training_package/signature.ts";
 import { transferName } from "./transfer_name.ts";
 
@@ -71,8 +73,8 @@ export class InputBundle implements AsyncDisposable {
    * Opens `path`. Any file that is not an archive is treated as labels, and its reader reports what
    * is wrong with it.
    *
-   * @throws {InputRefused} If a folder or archive has no labels or several, or is unsafe, or
-   * the file is a spreadsheet.
+   * @throws {InputRefused} If a folder or archive has no labels or several, mixes series of
+   * images or is unsafe, or the file is a spreadsheet.
    * @throws {Deno.errors.NotFound} If `path` does not exist.
    */
   static async open(path: string): Promise<InputBundle> {
@@ -110,15 +112,22 @@ export class InputBundle implements AsyncDisposable {
     }
     // Earlier predictions do not turn a folder of images into a project.
     const isProject = labels.some(({ path }) => !path.endsWith("predictions.slp"));
-    const video = isProject ? undefined : await readImageFolder(folder);
-    if (video !== undefined) {
+    const pictures = isProject ? [] : await listImages(folder);
+    if (pictures.length > 0) {
       const packed = unpacked && files.find(({ path }) => IS_PACKED_VIDEO.test(path));
       if (packed) {
         throw new InputRefused(
           `${given} contains videos, such as ${packed.path}, but no labels. Unpack it, and name the folder.`,
         );
       }
-      return new InputBundle(video.folder, [], { unpacked, images: video.images });
+      const path = `images/${transferName(basename(resolve(folder)))}`;
+      const names = inFrameOrder(pictures, given);
+      const sent = sentNames(names);
+      const images = names.map((name, at) => ({
+        path: `${path}/${sent[at]}`,
+        local: join(folder, name),
+      }));
+      return new InputBundle({ path, local: folder }, [], { unpacked, images });
     }
     const chosen = chooseLabels(labels, given);
     return new InputBundle(chosen, files.filter((file) => file !== chosen), { unpacked });
@@ -199,27 +208,40 @@ export async function headOf(path: string): Promise<Uint8Array> {
   return head.subarray(0, count);
 }
 
-/** sleap-io ignores upper-case extensions. */
-const IS_IMAGE = new RegExp(`.\\.(${videoExtensions("image", "tiff")})$`);
+const IS_IMAGE = videoPattern("image", "tiff");
 
-/** A folder of images as one video, in frame order; `undefined` if it has no images. */
-async function readImageFolder(
-  local: string,
-): Promise<{ folder: InputFile; images: InputFile[] } | undefined> {
-  const entries = await Array.fromAsync(Deno.readDir(local));
-  const files = entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name)
-    .filter((name) => !isSystemFile(name));
-  // Python sorts by code point, which is the order of UTF-8 bytes.
-  const names = files.filter((name) => IS_IMAGE.test(name)).map((name) => Buffer.from(name))
-    .toSorted(Buffer.compare).map(String);
-  if (names.length === 0) return undefined;
-  const path = `images/${transferName(basename(resolve(local)))}`;
-  const isPortable = names.every((name) => transferName(name) === name) &&
-    new Set(names.map(nameKey)).size === names.length;
-  // Renaming only some images would change the order of the frames.
-  const images = names.map((name, frame) => ({
-    path: `${path}/${isPortable ? name : String(frame).padStart(9, "0") + extname(name)}`,
-    local: join(local, name),
-  }));
-  return { folder: { path, local }, images };
+async function listImages(folder: string): Promise<string[]> {
+  const entries = await Array.fromAsync(Deno.readDir(folder));
+  return entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name)
+    .filter((name) => IS_IMAGE.test(name) && !name.startsWith(".") && !isSystemFile(name));
+}
+
+/** @throws {InputRefused} If the images are not those of one video. */
+function inFrameOrder(names: readonly string[], given: string): readonly string[] {
+  const order = orderPictures(names);
+  if (order.type === "ordered") return order.names;
+  throw new InputRefused(
+    `${given} mixes several series of images, which start with ${someNames(order.examples)}. ` +
+      "Move each series to a folder of its own, or rename the images so that they differ only in " +
+      "the frame's number.",
+  );
+}
+
+/**
+ * Returns the names to upload frames under. sleap-io sorts a folder by code point, and skips extensions
+ * in upper case. If that would change the video, each name gets its frame's number in front.
+ */
+function sentNames(names: readonly string[]): readonly string[] {
+  const sorted = names.toSorted(compareCodePoints);
+  const isReadAsItIs = (name: string, frame: number) =>
+    name === sorted[frame] && transferName(name) === name &&
+    extname(name) === extname(name).toLowerCase();
+  if (names.every(isReadAsItIs) && new Set(names.map(nameKey)).size === names.length) return names;
+  return names.map((name, frame) => {
+    const number = String(frame).padStart(String(names.length).length, "0");
+    const ending = extname(name).toLowerCase();
+    // The results get the original name in the space of this one, so it should be no shorter.
+    const numbered = `${number}_${parse(name).name}${ending}`;
+    return transferName(numbered) === numbered ? numbered : number + ending;
+  });
 }

@@ -1,6 +1,6 @@
 /** Tests that any file name maps to one that is safe on a worker and on sleap-nn's command line. */
 
-import { deepEqual, doesNotThrow, equal, match } from "node:assert/strict";
+import { deepEqual, doesNotThrow, equal, match, rejects } from "node:assert/strict";
 import { basename, join } from "node:path";
 import fc from "fast-check";
 import { nameFault } from "../../../lib/protocol/name/file_name.ts";
@@ -30,12 +30,35 @@ Deno.test("a transfer name is always valid and keeps the extension", async () =>
   );
 });
 
-Deno.test("the images of a folder keep their order if some must be renamed", () =>
+for (
+  const names of [
+    ["frame1.png", "frame2.png", "frame10.png"],
+    ["IMG_1.JPG", "IMG_2.jpg"],
+    ["12:00_9.png", "12:00_10.png"],
+  ]
+) {
+  const ignore = Deno.build.os === "windows" && names.join().includes(":");
+  Deno.test(
+    `sleap-io finds the uploads of ${names.join(", ")} in that order`,
+    { ignore },
+    () =>
+      withFolder(async (folder) => {
+        for (const name of [...names, "notes.txt"]) {
+          await Deno.writeTextFile(join(folder, name), "");
+        }
+        await using bundle = await InputBundle.open(folder);
+        const found = bundle.images.filter(({ path }) => /\.(png|jpg)$/.test(path))
+          .toSorted((one, other) => one.path < other.path ? -1 : 1);
+        deepEqual(found.map(({ local }) => basename(local)), names);
+        deepEqual(found.flatMap(({ path }) => nameFault(path) ?? []), []);
+      }),
+  );
+}
+
+Deno.test("a folder with two series of images is refused with their names", () =>
   withFolder(async (folder) => {
-    const names = ["-1.png", "10.png", "9.jpg", "~.png"];
-    for (const name of [...names, "notes.txt"]) await Deno.writeTextFile(join(folder, name), "");
-    await using bundle = await InputBundle.open(folder);
-    const sent = bundle.images.toSorted((one, other) => one.path < other.path ? -1 : 1);
-    deepEqual(sent.map(({ local }) => basename(local)), names);
-    deepEqual(sent.flatMap(({ path }) => nameFault(path) ?? []), []);
+    for (const name of ["1.png", "2.png", "background.png"]) {
+      await Deno.writeTextFile(join(folder, name), "");
+    }
+    await rejects(InputBundle.open(folder), /start with 1\.png, background\.png\. Move each/);
   }));
