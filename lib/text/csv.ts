@@ -10,8 +10,18 @@ export function withoutFormula(relativePath: string): string {
   return isFormula(relativePath) ? `./${relativePath}` : relativePath;
 }
 
+/** Puts an apostrophe before a formula, which makes a spreadsheet show it as text. */
+export function asText(text: string): string {
+  return isFormula(text) ? `'${text}` : text;
+}
+
 /** Quotes text, and escapes it against formula injection. Null is an empty cell. */
 export function csvCell(value: string | number | null): string {
   if (typeof value !== "string") return `${value ?? ""}`;
-  return `"${isFormula(value) ? "'" : ""}${value.replaceAll('"', '""')}"`;
+  return `"${asText(value).replaceAll('"', '""')}"`;
+}
+
+/** Like {@linkcode csvCell}, but quotes only where it must, as pandas does. */
+export function nameCell(name: string): string {
+  return isFormula(name) || /[",\r\n]/.test(name) ? csvCell(name) : name;
 }

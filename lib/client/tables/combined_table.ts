@@ -3,11 +3,13 @@
 import { createReadStream, createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { parse } from "csv-parse/sync";
-import { csvCell } from "../../text/csv.ts";
+import { asText, csvCell, isFormula, nameCell } from "../../text/csv.ts";
 
 const FRAME_COLUMN = "frame_idx";
+/** The first column, and the only one that holds text. */
+const TRACK_COLUMN = "track";
 
-/** Returns the time of a frame, in seconds since the first. */
+/** Returns the time of a frame, in seconds since the first, or NaN if it has none. */
 export type FrameTimes = (frame: number) => number;
 
 /** The table of one recording. */
@@ -20,7 +22,7 @@ export interface TimedTable {
 
 /**
  * Writes all rows to `path`, after the columns `video` and `time_s`. Tables with other body parts add
- * their columns at the end.
+ * their columns at the end. Names are escaped here too, because a table may be an earlier release's.
  */
 export async function writeCombinedTable(
   path: string,
@@ -30,14 +32,14 @@ export async function writeCombinedTable(
   const all = new Set<string>();
   for (const { table } of parts) {
     for await (const [head = ""] of rowsIn(table)) {
-      cellsOf(head).forEach((name) => all.add(name));
+      cellsOf(head).forEach((name) => all.add(asText(name)));
       break;
     }
   }
   const columns = [...all];
   await pipeline(
     async function* () {
-      yield `${["video", "time_s", ...columns].map(quoted).join(",")}\n`;
+      yield `${["video", "time_s", ...columns].map(nameCell).join(",")}\n`;
       for (const part of parts) yield* linesOf(part, columns, await part.readTimes());
     },
     createWriteStream(path),
@@ -51,20 +53,24 @@ async function* linesOf(
   timeOf: FrameTimes | undefined,
 ): AsyncGenerator<string, void> {
   const video = csvCell(name);
-  let layout: { frameAt: number; order: number[] | undefined } | undefined;
+  let layout: { frameAt: number; order: number[]; isSame: boolean } | undefined;
   for await (const rows of rowsIn(table)) {
     if (layout === undefined) {
-      const own = cellsOf(rows.shift() ?? "");
+      const own = cellsOf(rows.shift() ?? "").map(asText);
       const isSame = own.length === columns.length && own.every((one, at) => one === columns[at]);
-      const order = isSame ? undefined : columns.map((column) => own.indexOf(column));
-      layout = { frameAt: own.indexOf(FRAME_COLUMN), order };
+      const order = columns.map((column) => own.indexOf(column));
+      layout = { frameAt: own.indexOf(FRAME_COLUMN), order, isSame };
     }
-    const { frameAt, order } = layout;
+    const { frameAt, order, isSame } = layout;
+    const rewrite = (cells: readonly string[]) =>
+      order.map((from) => cells[from] ?? "")
+        .map((cell, at) => columns[at] === TRACK_COLUMN ? nameCell(cell) : cell).join(",");
     yield rows.map((row) => {
-      const cells = cellsOf(row, order ? undefined : frameAt + 1);
+      const isKept = isSame && !isFormula(row) && !row.startsWith('"');
+      const cells = cellsOf(row, isKept ? frameAt + 1 : undefined);
       const seconds = timeOf?.(parseInt(cells[frameAt] ?? "")) ?? NaN;
       const time = Number.isFinite(seconds) ? Math.round(seconds * 1e6) / 1e6 : "";
-      return `${video},${time},${order?.map((at) => quoted(cells[at] ?? "")).join(",") ?? row}\n`;
+      return `${video},${time},${isKept ? row : rewrite(cells)}\n`;
     }).join("");
   }
 }
@@ -94,8 +100,4 @@ async function* rowsIn(path: string): AsyncGenerator<string[], void> {
 /** Few rows have quotes, and a parser takes ten times as long for the others. */
 function cellsOf(row: string, max?: number): string[] {
   return row.includes('"') ? parse(row, { record_delimiter: "\n" })[0] ?? [] : row.split(",", max);
-}
-
-function quoted(cell: string): string {
-  return /[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }

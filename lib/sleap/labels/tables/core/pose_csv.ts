@@ -1,5 +1,6 @@
 /** Formats poses as the lines of sleap-io's CSV file. */
 
+import { nameCell } from "../../../../text/csv.ts";
 import { compareCodePoints, pythonFloat } from "./python_text.ts";
 import { POINT_VALUES, type TablePose, type TableShape } from "./table_pose.ts";
 
@@ -14,9 +15,9 @@ export class PoseCsv {
       .map((name, at) => ({ name, at }))
       .sort((first, second) => compareCodePoints(first.name, second.name));
     const names = ["track", "frame_idx", "instance.score", ...columns.map(({ name }) => name)];
-    this.header = `${names.map(textCell).join(",")}\n`;
+    this.header = `${names.map(nameCell).join(",")}\n`;
     // A row needs no track, and scripts know the poses without one by their empty cell.
-    this.#trackCells = tracks.map(({ name, isUntracked }) => isUntracked ? "" : textCell(name));
+    this.#trackCells = tracks.map(({ name, isUntracked }) => isUntracked ? "" : nameCell(name));
     this.#order = columns.map(({ at }) => at);
   }
 
@@ -25,10 +26,6 @@ export class PoseCsv {
     for (const at of this.#order) numbers.push(points[at] ?? NaN);
     return `${this.#trackCells[slot] ?? ""},${frame},${numberCells(numbers)}\n`;
   }
-}
-
-function textCell(text: string): string {
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
 function numberCells(numbers: readonly number[]): string {
