@@ -158,24 +158,25 @@ async function isOutdated(
       current?.isCorrected === false && counts(view, input_sha256);
     // Only labels could spoil a CSV table, but an edit of the tracks could spoil an analysis file.
     const isEdited = known.length > 0 ? !isUntouched : format !== "csv";
-    if (format === "nwb" || hasLabels || isEdited) return true;
+    if (hasLabels || isEdited) return true;
   }
   const source = counts(view, input_sha256) ? current?.path : undefined;
-  return await mayLackPoses(disk, { format, revision }, source);
+  return await mayBeWrong(disk, { format, revision }, source);
 }
 
 /**
- * Only an earlier release's export of unusual poses can lack some. The others stay current, so that an
- * upgrade needs no worker, and an older worker is still of use.
+ * An earlier release's NWB file gives the time of its export as the start of the session. Its other
+ * exports can lack only unusual poses, and otherwise stay current, so that an upgrade needs no worker.
  *
  * @param source The file that has the export's poses. If it is unknown or unreadable, they may lack.
  */
-async function mayLackPoses(
+async function mayBeWrong(
   disk: StudyDisk,
   { format, revision }: { readonly format: ExportFormat | undefined; readonly revision: number },
   source: string | undefined,
 ): Promise<boolean> {
   if (revision >= EXPORT_REVISION || format === "csv") return false;
+  if (format === "nwb") return true;
   const lossy = source === undefined ? undefined : await ifPresent(disk.lossyFormats(source));
   return lossy?.some((one) => one === format) ?? true;
 }
@@ -188,7 +189,7 @@ export async function tableState(
 ): Promise<VideoExport["state"]> {
   const current = currentOf(view);
   if (table.poses !== current?.poses && !counts(view, table.input)) return "stale";
-  return await mayLackPoses(disk, table, current?.path) ? "outdated" : "current";
+  return await mayBeWrong(disk, table, current?.path) ? "outdated" : "current";
 }
 
 /** Returns the tables that `export` has written under a recording's name. */

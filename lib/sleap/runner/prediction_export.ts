@@ -44,7 +44,7 @@ export function isRendered(format: ExportFormat): boolean {
 /**
  * The revision of the writers. Raise it when a fix means that earlier exports must be renewed.
  * Since revision 1, they hold the poses that SLEAP shows, and NWB has a row for every frame.
- * Since revision 2, a pose without a track of its own gets a further one.
+ * Since revision 2, a pose without a track of its own gets a further one, and NWB states no false start.
  */
 export const EXPORT_REVISION = 2;
 

@@ -170,11 +170,13 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await laptop.export(edit(at(COPY), [1]), old);
     deepEqual([await laptop.export(at(COPY)), await laptop.export(at(COPY))], [[at(COPY)], []]);
   },
-  async "an export of 0.7.0 is current if its poses all have tracks"({ laptop, at }) {
-    for (const ending of ["nwb", "analysis.h5"]) {
-      const facts = { exportRevision: 1, ending };
-      equal(await laptop.report(await laptop.track(at(`${ending}/c`), "c", facts)), "");
-    }
+  async "an export of 0.7.0 is current if its poses all have tracks, unless it is NWB"(
+    { laptop, at },
+  ) {
+    const reportOf = async (ending: string) =>
+      laptop.report(await laptop.track(at(`${ending}/c`), "c", { exportRevision: 1, ending }));
+    equal(await reportOf("analysis.h5"), "");
+    match(await reportOf("nwb"), /an earlier release.* --format nwb/);
   },
   async "a study of 0.3.0 opens on a second disk"({ laptop, at, summary, review }) {
     rmSync(at("."), { recursive: true });

@@ -18,16 +18,14 @@ export function readLossyFormats(path: string): Promise<ExportFormat[]> {
   });
 }
 
-/** A CSV file has always had a row for every pose. */
+/** A CSV file has always had a row for every pose, and their NWB files are all outdated. */
 function lossesOf(survey: VideoSurvey, { skeletons: [first] }: PoseHeader): ExportFormat[] {
   const { shape, tracks, hasRepeatedFrame } = survey;
   const losses: ExportFormat[] = [];
   // sleap-io takes the first skeleton for all poses, and the last entry of a frame for that frame.
   const hasOtherParts = !isDeepStrictEqual(shape.skeleton.parts, first?.parts ?? []);
   if (hasOtherParts || survey.skeletons > 1 || hasRepeatedFrame) losses.push("h5", "mp4");
-  const untracked = tracks.usedTracks.length > 0 ? tracks.untrackedMax : 0;
-  if (tracks.hasSharedTrack || untracked > 0) losses.push("h5");
-  // `track=untracked` had room for one pose of each frame.
-  if (tracks.hasSharedTrack || untracked > 1) losses.push("nwb");
+  const hasUntracked = tracks.usedTracks.length > 0 && tracks.untrackedMax > 0;
+  if (tracks.hasSharedTrack || hasUntracked) losses.push("h5");
   return losses;
 }
