@@ -6,6 +6,7 @@ import { videoTitle } from "../client/view/job_names.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../text/amount.ts";
 import { cleanText } from "../text/terminal_text.ts";
+import { countsFrames } from "../client/review/core/prediction_request.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { cropBox } from "../sleap/labels/core/video_crop.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
@@ -16,7 +17,12 @@ import { isPredictionsFile } from "../sleap/runner/result_files.ts";
 import { pageMetricsOf } from "./model_figures.ts";
 import { type OfferedFile, offeredFiles } from "./offered_files.ts";
 import type { PagePredictions, PageResults, PageTraining } from "./page/job_model.ts";
-import { type PlayedVideo, playedVideo, type SubmittedFiles } from "./played_video.ts";
+import {
+  type PlayedVideo,
+  playedVideo,
+  type SubmittedFiles,
+  withFrameCount,
+} from "./played_video.ts";
 
 /** Results, and the absolute paths of the files that belong to them. */
 export interface ShownResults {
@@ -90,10 +96,12 @@ async function readPredictions(
   const file = local ?? await copyFromWorker(name);
   const preview = await labels.previewPredictions(file);
   if (preview === undefined) throw new Error("it has no predicted frames");
-  const video = await playedVideo(submitted, preview.videoPath);
-  if (preview.shape !== undefined || !("path" in video)) return { file, preview, video };
+  const found = await playedVideo(submitted, preview.videoPath);
+  const isCounted = countsFrames(submitted?.package ?? "", submitted?.request_facts);
+  const video = await withFrameCount(found, { isCounted });
+  if (preview.shape !== undefined || !("path" in found)) return { file, preview, video };
   // Labels from SLEAP 1.4 and older do not record the shape of their video.
-  const [shape] = await labels.readShapes(video.path, undefined);
+  const [shape] = await labels.readShapes(found.path, undefined);
   return { file, preview: { ...preview, shape, size: shape ?? preview.size }, video };
 }
 
@@ -116,6 +124,8 @@ function pagePredictionsOf(
   proofreading: Proofreading | undefined,
 ): PagePredictions {
   const { video, videos, shape, size: { width, height }, first, last, windowFrames } = preview;
+  // The header of a video also counts the frames that were dropped.
+  const length = "frames" in played ? played.frames : shape?.frames;
   const { tracks, trackCount, labelledFrames } = preview;
   return {
     version: proofreading ? cleanText(versionText(file, proofreading)) : "",
@@ -130,7 +140,7 @@ function pagePredictionsOf(
     width,
     height,
     crop: preview.crop ? cropBox(preview.crop) : null,
-    frames: Math.max(shape?.frames ?? 0, last + 1),
+    frames: Math.max(length ?? 0, last + 1),
     first,
     windowFrames,
     videoProblem: "problem" in played ? cleanText(played.problem) : "",

@@ -2,24 +2,28 @@
 
 import { dirname, extname, resolve } from "node:path";
 import { videoPattern } from "../base/video_type.ts";
+import type { PredictionRequest } from "../client/review/core/prediction_request.ts";
 import type { SubmittedTask } from "../results/submission_record.ts";
-import type { FileGroup } from "../results/provenance.ts";
+import type { FileGroup, RequestInfo } from "../results/provenance.ts";
 import { infoIfPresent, pathKind } from "../os/folder_content.ts";
 import { fingerprintFile } from "../sleap/labels/fingerprint.ts";
+import { seekNumbers } from "../sleap/labels/review/seek_numbers.ts";
+import { parseTimeline } from "../sleap/labels/videos/frame_timeline.ts";
 
 const PLAYABLE = videoPattern("playable");
 const LABELS = /\.slp$/i;
 
 /** The files of a task, as this computer recorded them at its submission. */
 export interface SubmittedFiles extends Pick<SubmittedTask, "package"> {
-  readonly request_facts?: Pick<
-    NonNullable<SubmittedTask["request_facts"]>,
-    "inputs" | "videos"
-  >;
+  readonly request_facts?:
+    & Pick<RequestInfo, "inputs" | "videos">
+    & Omit<PredictionRequest, "inputs">;
 }
 
 /** The absolute path of a video that may be served, or why there is none. */
-export type PlayedVideo = { readonly path: string } | { readonly problem: string };
+export type PlayedVideo = { readonly path: string; readonly frames?: number } | {
+  readonly problem: string;
+};
 
 /**
  * Returns the task's input, or the video of its labels.
@@ -52,6 +56,24 @@ export async function playedVideo(
   return PLAYABLE.test(video.path)
     ? await ifUnchanged(video.path, video.fingerprint)
     : unplayable(video.path);
+}
+
+/**
+ * Adds the video's number of frames. The player counts them from the start, so it cannot show the
+ * pictures of a prediction that has sought its frames in an unevenly timed video.
+ */
+export async function withFrameCount(
+  video: PlayedVideo,
+  { isCounted }: { readonly isCounted: boolean },
+): Promise<PlayedVideo> {
+  const timeline = "path" in video ? await parseTimeline(video.path) : undefined;
+  if (timeline === undefined) return video;
+  if (isCounted || seekNumbers(timeline) === undefined) {
+    return { ...video, frames: timeline.times.length };
+  }
+  return {
+    problem: "The video has dropped frames, so only SLEAP finds the pictures of these labels",
+  };
 }
 
 /** A file name is not enough: the recording of another trial may have it too. */

@@ -3,7 +3,8 @@
 import { deepEqual, match } from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fingerprintFile } from "../../lib/sleap/labels/fingerprint.ts";
-import { playedVideo, type SubmittedFiles } from "../../lib/web/played_video.ts";
+import { playedVideo, type SubmittedFiles, withFrameCount } from "../../lib/web/played_video.ts";
+import { fixture } from "../fixtures/fixture.ts";
 import { withFolder } from "../support/condition.ts";
 
 /** Writes files, and describes them as a submission does. */
@@ -21,7 +22,10 @@ async function recorded(...paths: string[]) {
 async function submit(input: string, videos: string[] = []) {
   const inputs = await recorded(input);
   const found = await recorded(...videos);
-  return { package: input, request_facts: { inputs, videos: found } };
+  return {
+    package: input,
+    request_facts: { inputs, videos: found, models: { files: [] }, options: {} },
+  };
 }
 
 async function problem(task: SubmittedFiles | undefined, named?: string): Promise<string> {
@@ -70,6 +74,14 @@ Deno.test("the player says why it has no picture", () =>
     match(await problem(labels, "project.pkg.slp"), /embedded/);
     match(await problem(await submit(at("a.seq")), "gone.mp4"), /cannot play \.seq files/);
   }));
+
+Deno.test("a video with dropped frames is shown only for predictions that have counted them", async () => {
+  const even = { path: fixture("flies.mp4") };
+  deepEqual(await withFrameCount(even, { isCounted: false }), { ...even, frames: 8 });
+  const uneven = { path: fixture("dropped.mp4") };
+  deepEqual(await withFrameCount(uneven, { isCounted: true }), { ...uneven, frames: 100 });
+  match(JSON.stringify(await withFrameCount(uneven, { isCounted: false })), /has dropped frames/);
+});
 
 Deno.test({
   name: "a linked video plays while it leads to the submitted content",

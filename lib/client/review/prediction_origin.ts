@@ -33,21 +33,6 @@ export async function requestOf(path: string): Promise<RequestInfo | undefined> 
 }
 
 /**
- * Returns whether a prediction counted its frames from the video's start. Those that labels name are
- * found by seeking, as in SLEAP (`follows_labels` in `exact_prediction.py`).
- */
-export function countsFrames(input: string, request: RequestInfo | undefined): boolean {
-  if (!/\.slp$/i.test(request?.inputs.files[0]?.path ?? input)) return true;
-  const { video_index: video, frame_filter: filter } = request?.options ?? {};
-  return video !== undefined && filter === undefined && hasModel(request);
-}
-
-/** Returns false if the request only tracked existing predictions, or is not known. */
-export function hasModel(request: RequestInfo | undefined): boolean {
-  return request?.model_job !== undefined || Boolean(request?.models.files.length);
-}
-
-/**
  * Returns the labels on this computer that the models of a prediction were trained on: the files saved
  * with each model, and the projects themselves, which may have been labelled further.
  *

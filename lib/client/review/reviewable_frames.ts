@@ -13,9 +13,8 @@ import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import { countsFrames, hasModel } from "./core/prediction_request.ts";
 import {
-  countsFrames,
-  hasModel,
   requestOf,
   type SubmittedJobs,
   type TrainingLabels,

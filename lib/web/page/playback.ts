@@ -26,8 +26,6 @@ interface Picture {
   readonly times: Float64Array;
   /** Width over height on screen, which differs from that in pixels if they are not square. */
   readonly aspect: number;
-  /** Why skeletons may not line up with it; empty if they do. */
-  readonly caveat: string;
 }
 
 /** The state and controls of a player. */
@@ -253,8 +251,8 @@ function pictureOf(
   }
   // Evenly spaced times would put the skeletons on other pictures once a frame was dropped.
   if (indexed.length === 0) return "The video does not give the times of its frames";
-  const caveat = indexed.length === frames
-    ? ""
-    : `The video has ${indexed.length} frames, but SLEAP counted ${frames}, so the skeletons may not line up.`;
-  return { times: indexed, aspect: videoWidth / videoHeight, caveat };
+  if (indexed.length < frames) {
+    return `The video has ${indexed.length} frames, but the predictions are for ${frames}`;
+  }
+  return { times: indexed, aspect: videoWidth / videoHeight };
 }

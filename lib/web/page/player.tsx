@@ -126,7 +126,6 @@ export function PlayerPanel(
     isDownloadChanged &&
     "The downloaded results were edited or moved. This is the worker's copy, without your edits.",
     playback.problem && `Skeletons only. ${playback.problem}.`,
-    picture?.caveat,
     loaded.problem && `Cannot load the poses: ${loaded.problem}`,
     ...predictions.notes,
   ];

@@ -32,7 +32,8 @@ export async function readFrameTimes(path: string): Promise<Float64Array<ArrayBu
   return (await parseTimeline(path))?.times;
 }
 
-async function parseTimeline(path: string): Promise<FrameTimeline | undefined> {
+/** Like {@linkcode readTimeline}, but `rate` may be zero, infinite or NaN. */
+export async function parseTimeline(path: string): Promise<FrameTimeline | undefined> {
   await using handle = await open(path);
   const file = new FileWindow(handle, (await handle.stat()).size);
   const head = await file.read(0, 12);
