@@ -6,6 +6,7 @@ import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import type { StudyExport } from "./export_types.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
+import type { PathMap } from "../../protocol/job/mount.ts";
 import type { IndexRow } from "./table_index.ts";
 
 /** A job that exports files as they are. Each has its own subfolder of `output`. */
@@ -15,6 +16,8 @@ export interface TableJob {
   readonly output: string;
   readonly formats: readonly ExportFormat[];
   readonly animals: number | undefined;
+  /** Lead to the videos that have moved since they were tracked. */
+  readonly maps: readonly PathMap[];
   /** Whether the tables exist already, and only their flags wait for the job. */
   readonly onlyMeasures: boolean;
 }

@@ -66,6 +66,6 @@ export interface ExportedRecording {
   readonly warnings: readonly string[];
   /** The number of frames that were tracked, and that the video has. Each is null if it is not known. */
   readonly frames: { readonly tracked: number | null; readonly total: number | null };
-  /** Whether `time_s` has the video's own timestamps, or assumes an even rate. Null if it is empty. */
-  readonly times: "video" | "assumed" | null;
+  /** Set if `time_s` has the video's own timestamps, and null if it is empty. */
+  readonly times: "video" | null;
 }

@@ -44,7 +44,8 @@ export function coverageWarnings(
     }
     return tracked < total ? `${name} (${tracked} of ${total})` : [];
   });
-  const timed = ledger.combined ? rows.filter(({ tables }) => tables.csv) : [];
+  const untimed = ledger.combined ? rows.filter(({ tables, times }) => tables.csv && !times) : [];
+  const wasSeen = ({ name }: IndexRow) => ledger.recordings[name]?.clock === null;
   return [
     ...lineAbout(
       pathsWith(files, "untracked"),
@@ -81,16 +82,18 @@ export function coverageWarnings(
         "spreadsheet takes the name for a formula.",
     ),
     ...lineAbout(
-      timed.filter(({ times }) => times === "assumed"),
+      untimed.filter((row) => !wasSeen(row)),
       (some) =>
-        `time_s assumes an even frame rate for ${
+        `time_s is empty for ${
           recordingNames(some)
-        }, because the video is not here ` +
-        "or has no readable timestamps.",
+        }, because the video is not here. Put it back, ` +
+        "and export again. You can archive it afterwards.",
     ),
     ...lineAbout(
-      timed.filter(({ times }) => times === null),
-      (some) => `time_s is empty for ${recordingNames(some)}, because the frame rate is not known.`,
+      untimed.filter(wasSeen),
+      (some) =>
+        `time_s is empty for ${recordingNames(some)}, because the video has no readable ` +
+        "timestamps. If the camera dropped no frames, divide frame_idx by its frame rate.",
     ),
   ];
 }

@@ -7,6 +7,7 @@
  */
 
 import { dirname, join, resolve } from "node:path";
+import type { PathMap } from "../../protocol/job/mount.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import { badInput, UsageError } from "../../base/usage_error.ts";
@@ -116,6 +117,7 @@ async function runWithWorkers(
         output,
         formats,
         animals,
+        maps: mapsToVideos(order.recordings),
         onlyMeasures,
       });
       for (const file of files) passes.sent.set(file, undefined);
@@ -148,6 +150,14 @@ function nextOrder({ plan, toMeasure }: ExportSummary, tried: ReadonlySet<string
   if (recordings.length > 0) return { recordings, formats, onlyMeasures: false };
   // Workers measure a file only along with an export, and CSV is the quickest.
   return { recordings: toMeasure.filter(isNew), formats: ["csv"], onlyMeasures: true };
+}
+
+/** A map applies to all files of a job, so a path that several videos have had gets none. */
+function mapsToVideos(recordings: readonly ReadyRow[]): PathMap[] {
+  return [...Map.groupBy(recordings, ({ video }) => video.path)].flatMap(([from, alike]) => {
+    const [to, ...others] = new Set(alike.map(({ video }) => video.place));
+    return to === undefined || to === from || others.length > 0 ? [] : { from, to };
+  });
 }
 
 function failureOf({ error, warnings = [], outcomes }: TableOutcome): string | undefined {

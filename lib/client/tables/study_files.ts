@@ -75,10 +75,10 @@ export class StudyFiles {
     const { writeCombinedTable } = await import("./combined_table.ts");
     const { frameTimesOf } = await import("./video_clock.ts");
     const path = join(this.#home, COMBINED_NAME);
-    const tables = parts.map((part) => ({
-      name: part.name,
-      table: join(this.#home, TABLES_FOLDER, tableName(part.name, "csv")),
-      readTimes: () => frameTimesOf(part, this.#home),
+    const tables = parts.map(({ name, clock }) => ({
+      name,
+      table: join(this.#home, TABLES_FOLDER, tableName(name, "csv")),
+      readTimes: async () => clock && await frameTimesOf(clock, this.#home),
     }));
     return await withStagingFile(path, async (staged) => {
       await writeCombinedTable(staged, tables, signal);

@@ -1,11 +1,13 @@
 /** Writes CSV and analysis files on this computer, into a study's hidden folder. */
 
 import { errorMessage } from "../../base/error_message.ts";
+import { present } from "../../base/read_result.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { systemClock } from "../../os/clock.ts";
 import { onAbort } from "../../os/deadline.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
+import { unknownAfter } from "../../os/disk/probe.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import type { PhaseCount } from "../../protocol/job/progress.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
@@ -14,7 +16,7 @@ import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { isTableFormat, type TableFormat } from "../../sleap/runner/prediction_export.ts";
 import { ProgressMeter } from "../../sleap/runner/progress_meter.ts";
 import type { DecidedStudy } from "../study/core/study.ts";
-import type { StudyDisk } from "../study/study_disk.ts";
+import { ifPresent, type StudyDisk } from "../study/study_disk.ts";
 import type { PlannedRow, Stock, TableSource } from "./core/export_plan.ts";
 import { isReady, type ReadyRow } from "./core/table_rows.ts";
 import type { ExportContext } from "./export_contract.ts";
@@ -106,7 +108,8 @@ export class TableDrafts {
     try {
       const aborted = Promise.withResolvers<never>();
       using _listener = onAbort(signal, () => aborted.reject(signal.reason));
-      const wanted = { format, path, video: row.video.place };
+      const frames = format === "h5" ? await countFrames(row) : undefined;
+      const wanted = { format, path, video: row.video.place, frames };
       const writing = labels.writeTable(row.file.path, wanted, onProgress);
       const outcome = await Promise.race([writing, aborted.promise]);
       if (outcome.type === "refused") return { failure: missingTable(format, outcome.reason) };
@@ -125,6 +128,14 @@ export class TableDrafts {
       show(name, undefined);
     }
   }
+}
+
+/** The study remembers the count of a video that it has once seen. */
+async function countFrames({ video, last }: ReadyRow): Promise<number | undefined> {
+  const clock = last?.entry.fingerprint === video.fingerprint ? last?.entry.clock : undefined;
+  if (clock !== undefined || video.place === undefined) return clock?.frames;
+  const { readFrameTimes } = await import("../../sleap/labels/videos/frame_timeline.ts");
+  return (await ifPresent(readFrameTimes(video.place).then(present, unknownAfter)))?.length;
 }
 
 function keyOf({ file }: ReadyRow, format: TableFormat): string {

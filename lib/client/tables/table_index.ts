@@ -8,7 +8,6 @@ import type { ExportedRecording } from "./export_types.ts";
 import { tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
 import type { StudyLedger } from "../study/core/ledger.ts";
 import { LOCAL_PATHS as paths } from "../study/local_paths.ts";
-import { timeSourceOf } from "./core/combined_plan.ts";
 import type { RecordingRow } from "./core/table_rows.ts";
 import { type ProblemKind, problemKind } from "./core/table_problem.ts";
 
@@ -46,7 +45,7 @@ export function indexRow(
     flags: flags ? QUALITY_FLAG_KINDS.filter((kind) => flags.includes(kind)) : null,
     warnings: [...new Set([...warnings, ...tableWarnings])],
     frames: frames ?? { tracked: null, total: null },
-    times: known ? timeSourceOf(known) : null,
+    times: known?.clock ? "video" : null,
     problem: problem ? problemKind(problem) : null,
   };
 }

@@ -25,7 +25,7 @@ interface JobRunner {
 
 /** @throws {Failure} If the room is unreachable, or no worker would run the job. */
 export async function runTableJob(
-  { files, subfolders, output, formats, animals }: TableJob,
+  { files, subfolders, output, formats, animals, maps }: TableJob,
   room: JobRunner,
   { context, ...observer }: Observer & { readonly context: PlanContext },
 ): Promise<readonly TableOutcome[]> {
@@ -35,6 +35,7 @@ export async function runTableJob(
     files,
     output,
     exports: formats,
+    maps,
     options: { max_tracks: animals },
   });
   if (description.kind !== "track") throw new Error("An export must be a prediction job");

@@ -9,8 +9,7 @@ import { unlessMissing } from "../../os/folder_content.ts";
 import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
-import type { CombinedPart } from "../study/core/combined_parts.ts";
+import { type FrameTimeline, parseTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
 import { TABLES_WORK } from "../study/core/file_names.ts";
 import type { VideoClock } from "../study/core/ledger.ts";
 import type { FrameTimes } from "./combined_table.ts";
@@ -24,11 +23,14 @@ export async function readVideoClock(
   video: string,
   home: string,
 ): Promise<ReadResult<VideoClock | null>> {
-  const timeline = await readTimeline(video).then(present, unknownAfter);
+  const timeline = await parseTimeline(video).then(present, unknownAfter);
   if (timeline.state !== "present") return timeline;
   if (timeline.value === undefined) return present(null);
-  const { rate, times: [start = 0] } = timeline.value;
-  const times = timeline.value.times.map((time) => time - start);
+  const stated = timeline.value.rate;
+  const times = certainTimes(timeline.value);
+  // A Matroska file need not state a rate.
+  const rate = stated > 0 && stated < Infinity ? stated : (times.length - 1) / (times.at(-1) ?? 0);
+  if (!Number.isFinite(rate)) return present(null);
   const clock = { frames: times.length, rate };
   if (times.every((time, frame) => Math.abs(time - frame / rate) < EVEN_TOLERANCE_S)) {
     return present(clock);
@@ -42,26 +44,30 @@ export async function readVideoClock(
   return present({ ...clock, times: name });
 }
 
-/**
- * Returns `undefined` if not even the frame rate is known.
- *
- * @throws {UsageError} If the saved timestamps are damaged.
- */
-export async function frameTimesOf(
-  { clock, fps }: Pick<CombinedPart, "clock" | "fps">,
-  home: string,
-): Promise<FrameTimes | undefined> {
-  const rate = clock?.rate ?? fps;
-  if (rate === null) return undefined;
-  if (clock?.times === undefined) return (frame) => frame / rate;
+/** Returns the seconds since the first frame. If times lag, those near a gap are unknown, and NaN. */
+function certainTimes(
+  { times, lagFrames = 0, hasLaggingTimes }: FrameTimeline,
+): Float64Array<ArrayBuffer> {
+  const lags = Array.from({ length: hasLaggingTimes ? lagFrames : 0 }, (_, at) => at + 1);
+  const timeWith = (lag: number, frame: number) => (times[frame + lag] ?? NaN) - (times[lag] ?? 0);
+  return times.map((_, frame) => {
+    const time = timeWith(0, frame);
+    return lags.every((lag) => Math.abs(timeWith(lag, frame) - time) < EVEN_TOLERANCE_S)
+      ? time
+      : NaN;
+  });
+}
+
+/** @throws {UsageError} If the saved timestamps are damaged. */
+export async function frameTimesOf(clock: VideoClock, home: string): Promise<FrameTimes> {
+  if (clock.times === undefined) return (frame) => frame < clock.frames ? frame / clock.rate : NaN;
   const path = join(home, TABLES_WORK, clock.times);
   const bytes = await unlessMissing(Deno.readFile(path));
   if (bytes === undefined || timesName(bytes) !== clock.times) {
     throw badInput(`${shownPath(path)} is damaged. Delete it, and export again.`);
   }
   const times = new Float64Array(bytes.slice().buffer);
-  const last = times.length - 1;
-  return (frame) => times[frame] ?? (times[last] ?? 0) + (frame - last) / rate;
+  return (frame) => times[frame] ?? NaN;
 }
 
 function timesName(bytes: Uint8Array): string {

@@ -26,8 +26,7 @@ class ExportedRecording:
         warnings: Where its tables differ from the file.
         frames_tracked: The number of frames that were tracked, if it is known.
         frames_total: The number of frames in the video, if it is known.
-        times: ``video`` if ``time_s`` has the video's own timestamps, ``assumed`` if it assumes
-            an even frame rate, or ``None`` if it is empty.
+        times: ``video`` if ``time_s`` has the video's own timestamps, or ``None`` if it is empty.
     """
 
     name: str

@@ -11,6 +11,8 @@ import { basename, join, parse } from "node:path";
 import { File } from "h5wasm/node";
 import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
+import { videoPattern } from "../../base/video_type.ts";
+import { pathKind } from "../../os/folder_content.ts";
 import { renamePathSync } from "../../os/platform/renaming.ts";
 import type { PhaseCount } from "../../protocol/job/progress.ts";
 import type { TableVideo } from "../../sleap/labels/tables/pose_header.ts";
@@ -18,11 +20,14 @@ import {
   missingTable,
   NO_FRAMES,
   type TableResult,
+  type TableTarget,
   TableUnwritable,
 } from "../../sleap/labels/tables/core/table_result.ts";
+import { sleapIoVideoName } from "../../sleap/labels/tables/core/video_name.ts";
 import { TableWriter } from "../../sleap/labels/tables/table_writer.ts";
 import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { readFrameTimes } from "../../sleap/labels/videos/frame_timeline.ts";
 import { nameOf } from "../../sleap/runner/foreign_path.ts";
 import { EXPORT_TYPES } from "../../sleap/runner/prediction_export.ts";
 import type { TableOrder } from "../../sleap/runner/stage_order.ts";
@@ -32,6 +37,8 @@ import { appendOutcome } from "./outcome_file.ts";
 
 /** Higher: a warning may exceed the limit of an outcome, and is then lost. */
 const REASON_LENGTH_MAX = 300;
+
+const MOVIE = videoPattern("movie");
 
 const namesSchema = z.array(z.tuple([z.string(), z.string()]));
 
@@ -75,6 +82,7 @@ async function writeAll(
 ): Promise<VideoResult[]> {
   const pairs = namesSchema.parse(JSON.parse(await Deno.readTextFile(order.names)));
   const translate = pathTranslator(pairs.map(([here, there]) => ({ here, there })));
+  const lengths = order.format === "h5" ? await countFrames(pairs) : undefined;
   return await withLabelsFile(order.source, "r", (file) => {
     using stack = new DisposableStack();
     // The worker has written that copy. It consists of links to `source`, which `withLabelsFile` refuses.
@@ -86,14 +94,29 @@ async function writeAll(
       onProgress,
     });
     if (poses.videos.length === 0) return [{ video: "", result: { type: "empty" } }];
-    return poses.videos.map((video) => writeVideo(poses, video, order));
+    return poses.videos.map((video) =>
+      writeVideo(poses, video, { ...order, frames: lengths?.get(String(video.files)) })
+    );
   });
+}
+
+/** Returns the number of frames of the job's videos, by their owner's paths. */
+async function countFrames(pairs: z.infer<typeof namesSchema>): Promise<Map<string, number>> {
+  const lengths = new Map<string, number>();
+  for (const [here, there] of pairs.filter(([, there]) => MOVIE.test(there))) {
+    const name = sleapIoVideoName(there);
+    // A video that the job does not read has a name, but no file.
+    if (lengths.has(name) || await pathKind(here) !== "file") continue;
+    const times = await readFrameTimes(here);
+    if (times !== undefined) lengths.set(name, times.length);
+  }
+  return lengths;
 }
 
 function writeVideo(
   poses: TableWriter,
   video: TableVideo,
-  { format, predictions, scratch }: TableOrder,
+  { format, predictions, scratch, frames }: TableOrder & Pick<TableTarget, "frames">,
 ): VideoResult {
   const name = poses.videos.length > 1 ? nameOf([video.files].flat()[0] ?? "") : "";
   const part = poses.videos.length > 1 ? fileNamePart(video.index, name) : "";
@@ -101,7 +124,7 @@ function writeVideo(
   const unfinished = join(scratch, basename(path));
   mkdirSync(scratch, { recursive: true });
   try {
-    const result = poses.write(video, { format, path: unfinished });
+    const result = poses.write(video, { format, path: unfinished, frames });
     if (result.type === "written") renamePathSync(unfinished, path);
     return { video: name, result };
   } catch (error) {

@@ -104,8 +104,8 @@ function assertRight(root: string, original: Record<string, string>): void {
   deepEqual(found.sort(), TRUE_POSES.map((poses) => JSON.stringify(poses)).sort());
   const combined = join(root, "tables-combined.csv");
   if (!existsSync(combined)) return;
-  // The manual allows assumed times if the index says so. They are needed only if no source is left.
-  if (index.some((row) => row["video"]?.startsWith("videos/c") && row["times"] === "assumed")) {
+  // The times may be empty if the index says so, but only if no source is left.
+  if (index.some((row) => row["video"]?.startsWith("videos/c") && row["times"] === "")) {
     equal(videoAt(join(root, "videos/c.mp4")), undefined, "the video has the times");
     const saved = pathsBelow(join(root, ".sleap-rtc-tables"));
     ok(!saved.some((path) => path.endsWith(".times")), "the study has saved the times");

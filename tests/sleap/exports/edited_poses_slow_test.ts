@@ -36,11 +36,11 @@ async function writeTables(study: string): Promise<void> {
   const analysis = join(study, "cage.predictions.analysis.h5");
   await writeTable(join(study, PREDICTIONS), { format: "csv", path: table }, () => {});
   await writeTable(join(study, PREDICTIONS), { format: "h5", path: analysis }, () => {});
-  const { fps } = await readSeen(study);
+  const { fps, length } = await readSeen(study);
   const part = {
     name: "day1/cage3",
     table,
-    readTimes: () => frameTimesOf({ clock: undefined, fps }, study),
+    readTimes: () => frameTimesOf({ frames: length, rate: fps }, study),
   };
   await writeCombinedTable(
     join(study, "tables-combined.csv"),

@@ -40,7 +40,8 @@ with pynwb.NWBHDF5IO(sys.argv[1]) as file:
 `;
 
 const unknownTimes = (video: string) =>
-  `The nwb file's times for ${video} are not known (NaN), because the video has no frame rate.`;
+  `The nwb file's times for ${video} are not known (NaN), because the job did not get the video. ` +
+  "Export the predictions again while it is in place.";
 
 async function exported(
   folder: string,
@@ -165,7 +166,7 @@ print(json.dumps(found))
 
 test("every format holds every pose, in tracks of the same names", async (folder) => {
   const { warnings } = await exported(folder, "", ["csv", "h5", "nwb"], { writer: WRITE_TANGLE });
-  deepEqual(warnings.filter((line) => !/even frame rate|'it' to 'it_2'/.test(line)), []);
+  deepEqual(warnings.filter((line) => !/are not known|'it' to 'it_2'/.test(line)), []);
   const poses = (...untracked: string[]) => [
     "1: 0 m_duplicate 0",
     "2: 0 m 0",
@@ -320,13 +321,27 @@ test("NWB has each video's own times, and a .seq video has all exports", async (
   deepEqual(times.split(/\r?\n/), ["[0.9, 3.2]", "[0.9, 3.2]"]);
 });
 
-test("some videos of a package are exported, with the times of their frame rate", async (folder) => {
+test("some videos of a package are exported, without times", async (folder) => {
   const given = { writer: WRITE_FORMATS, input: "a.pkg.slp" };
   const { warnings, written } = await exported(folder, "1.pkg 2.pkg", ["csv", "nwb"], given);
   deepEqual(written, ["000_a.pkg.csv", "001_a.pkg.csv", "nwb"]);
-  match(warnings.join("\n"), /^The nwb file's times for .* assume an even frame rate, .*$/);
+  match(warnings.join("\n"), /^The nwb file's times for .* are not known .* records none\.$/);
   const times = await sleapPython(NWB_TIMES, join(folder, "output/predictions.nwb"));
-  deepEqual(times.split(/\r?\n/), ["[0.9, 1.2]", "[0.9, 1.2]"]);
+  deepEqual(times.split(/\r?\n/), ["[nan, nan]", "[nan, nan]"]);
+});
+
+test("NWB has a row with its own time for each frame, also for those that were not predicted", async (folder) => {
+  await exported(folder, "a.mkv", ["nwb"], { writer: WRITE_FORMATS });
+  const all = NWB_TIMES.replace("[numpy.isfinite(series.data[:, 0])]", "");
+  const ticks = Array.from({ length: 20 }, (_, index) => index > 9 ? index + 20 : index);
+  const times = await sleapPython(all, join(folder, "output/predictions.nwb"));
+  deepEqual(JSON.parse(times), ticks.map((tick) => tick / 10));
+});
+
+test("NWB has no times for a raw stream, even if it is named like a container", async (folder) => {
+  const writer = WRITE_FORMATS.replace('"a.mkv", "w"', '"a.mp4", "w", "h264"');
+  const { warnings } = await exported(folder, "a.mp4", ["nwb"], { writer });
+  match(warnings.join("\n"), /^The nwb file's times for a\.mp4 are not known .* records none\.$/);
 });
 
 /** Writes an AVI file whose rate doubles, and predicts on frames 0 to 30 and 38. Those given have an animal. */

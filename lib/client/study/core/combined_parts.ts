@@ -7,7 +7,6 @@ import type { StudyLedger, VideoClock } from "./ledger.ts";
 export interface CombinedPart {
   readonly name: string;
   readonly sha256: string;
-  readonly fps: number | null;
   readonly clock: VideoClock | undefined;
 }
 
@@ -19,13 +18,13 @@ export function combinedFrom(
 ): { parts: CombinedPart[]; basis: string } {
   const parts = names.flatMap((name): CombinedPart[] => {
     const sha256 = record.tables[tableName(name, "csv")]?.sha256;
-    const { facts, clock } = record.recordings[name] ?? {};
-    return sha256 ? [{ name, sha256, fps: facts?.fps ?? null, clock: clock ?? undefined }] : [];
+    const { clock } = record.recordings[name] ?? {};
+    return sha256 ? [{ name, sha256, clock: clock ?? undefined }] : [];
   });
   return { parts, basis: digestOf(JSON.stringify(parts.map(basisOf))) };
 }
 
 /** A part changes with its times. With an even rate, this is what version 0.5.0 has recorded. */
-function basisOf({ name, sha256, fps, clock }: CombinedPart): unknown[] {
-  return [name, clock?.times ?? clock?.rate ?? fps, sha256];
+function basisOf({ name, sha256, clock }: CombinedPart): unknown[] {
+  return [name, clock?.times ?? clock?.rate ?? null, sha256];
 }

@@ -2,7 +2,7 @@
 
 import type { ReadResult } from "../../../base/read_result.ts";
 import { combinedFrom, type CombinedPart } from "../../study/core/combined_parts.ts";
-import type { StudyEntry, StudyLedger } from "../../study/core/ledger.ts";
+import type { StudyLedger } from "../../study/core/ledger.ts";
 
 export type CombinedStep =
   | { readonly type: "none" | "current" }
@@ -38,12 +38,6 @@ export function withCombinedWish(
   }
   if (isAsked) combined ??= { sha256: [], basis: "" };
   return { ...ledger, combined, vanished_combined: combined ? undefined : vanished };
-}
-
-/** Returns where `time_s` comes from: the video's timestamps, or the frame number and an even rate. */
-export function timeSourceOf({ clock, facts }: StudyEntry): "video" | "assumed" | null {
-  if (clock) return "video";
-  return facts?.fps ? "assumed" : null;
 }
 
 /** @param names Those of all recordings. Absent if the study has a problem. */

@@ -71,7 +71,7 @@ export class TableWriter {
   }
 
   /** Writes the table of one video. Unless that is `written` or throws, it makes no file. */
-  write(video: TableVideo, { format, path }: Omit<TableTarget, "video">): TableResult {
+  write(video: TableVideo, { format, path, frames }: Omit<TableTarget, "video">): TableResult {
     if (this.#hasOnlyOtherResults) {
       const reason = "the predictions have centroids, masks or boxes instead of poses. " +
         "Read those from the .slp file";
@@ -92,12 +92,13 @@ export class TableWriter {
         "Rename it in SLEAP, or export h5";
       return { type: "refused", reason };
     }
+    const counted = { ...video, frames: Math.min(video.frames, frames ?? Infinity) };
     const file = writing(
       path,
       () =>
         format === "csv"
           ? new CsvFile(path, shape, reader.header)
-          : new AnalysisFile(path, shape, { ...reader.header, video }),
+          : new AnalysisFile(path, shape, { ...reader.header, video: counted }),
     );
     try {
       using stack = new DisposableStack();

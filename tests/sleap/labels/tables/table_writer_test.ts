@@ -4,10 +4,11 @@ import { deepEqual, equal, rejects } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Dataset } from "h5wasm/node";
+import { Dataset, type File } from "h5wasm/node";
 import { withSlashes } from "../../../../lib/os/platform/paths.ts";
 import { ForeignLabels } from "../../../../lib/sleap/labels/foreign_labels.ts";
 import { readLossyFormats } from "../../../../lib/sleap/labels/tables/compat/lossy_formats.ts";
+import { PoseCsv } from "../../../../lib/sleap/labels/tables/core/pose_csv.ts";
 import { TableUnwritable } from "../../../../lib/sleap/labels/tables/core/table_result.ts";
 import { writeTable } from "../../../../lib/sleap/labels/tables/table_writer.ts";
 import { LabelTable } from "../../../../lib/sleap/labels/training_package/label_table.ts";
@@ -85,6 +86,40 @@ Deno.test("an analysis file names the video where it is now, if that is known", 
     }
   }));
 
+Deno.test("an analysis file ends with its video, whatever the header claims, and loses no pose", () =>
+  withFolder(async (folder) => {
+    const { h5 } = targetsIn(folder);
+    const path = join(folder, "half.slp");
+    await Deno.copyFile(PREDICTIONS, path);
+    await withLabelsFile(path, "a", (file) => {
+      LabelTable.open(file, "frames")?.rewrite("frame_idx", ["frame_idx"], (_, row) => row >> 1);
+    });
+    const lengthWith = async (frames?: number) => {
+      await writeTable(path, { ...h5, frames }, () => {});
+      const read = (file: File) => new Dataset(file.file_id, "/track_occupancy").shape?.[0];
+      return await withLabelsFile(h5.path, "r", read);
+    };
+    deepEqual([await lengthWith(), await lengthWith(60), await lengthWith(1)], [100, 60, 50]);
+  }));
+
+Deno.test("a name that a spreadsheet would run gets an apostrophe, and others stay as they are", () => {
+  const csv = new PoseCsv({
+    skeleton: { name: "", parts: ["=2+2", "a-b"], edges: [], symmetries: [] },
+    tracks: ["+/+", "@a", "-1", "wt/+", "a,b"].map((name) => ({ name, isUntracked: false })),
+    lastFrame: 0,
+    slotsOf: (stored) => [...stored],
+  });
+  equal(
+    csv.header,
+    `track,frame_idx,instance.score,"'=2+2.score","'=2+2.x","'=2+2.y",a-b.score,a-b.x,a-b.y\n`,
+  );
+  const pose = { frame: 0, score: -0.5, trackingScore: 0, points: new Float64Array() };
+  deepEqual(
+    [0, 1, 2, 3, 4].map((slot) => csv.line({ ...pose, slot }).replace(",0,-0.5,,,,,,\n", "")),
+    [`"'+/+"`, `"'@a"`, `"'-1"`, "wt/+", '"a,b"'],
+  );
+});
+
 Deno.test("a frame that is listed twice keeps the poses of both entries", () =>
   withFolder(async (folder) => {
     await writeChanged(folder, "frames.frame_idx", 1);
@@ -102,8 +137,8 @@ for (
   const [place, value, formats] of [
     ["instances.track", 0, []],
     ["instances.track", -1, ["h5"]],
-    ["instances.track", 1, ["h5", "nwb"]],
-    ["frames.frame_idx", 1, ["h5", "mp4", "nwb"]],
+    ["instances.track", 1, ["h5"]],
+    ["frames.frame_idx", 1, ["h5", "mp4"]],
   ] as const
 ) {
   Deno.test(`with ${value} in ${place}, earlier releases lost poses in [${formats}]`, () =>

@@ -108,4 +108,8 @@ for source in CRASHED:
     cut_within_packet(source)
 hide_end()
 times = {name: decoded_times(name) for name in sorted(os.listdir())}
+# OpenCV finds no time for the last frames of these.
+for codec in "libx264", "mpeg4":
+    recipe = f"-v error {SOURCE} -c:v {codec} -bf 2 {codec}_reordered.avi"
+    subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), *recipe.split()], check=True)
 print(json.dumps({"times": times, "sought": {name: sought_frames(name) for name in SOUGHT}}))

@@ -9,6 +9,8 @@ export interface TableTarget {
   readonly path: string;
   /** Where the video's file is now, for the analysis file. Default: the path in the pose file. */
   readonly video?: string | undefined;
+  /** The frames that the video really has. The pose file has the header's count, which includes gaps. */
+  readonly frames?: number | undefined;
 }
 
 /** Why a table is `empty`. Earlier releases recognize this clause, so it must not be reworded. */

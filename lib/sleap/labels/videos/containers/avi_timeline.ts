@@ -13,6 +13,11 @@ const INDEX_BYTES_MAX = 16 * PACKETS_MAX;
 const OPEN_DML_HEAD_BYTES = 24;
 /** AVI has times only for decoding, and H.264 reorders frames. */
 const LAG_FRAMES = 2;
+const H264 = /^([hx]264|avc1)$/i;
+const MPEG4 = /^(xvid|divx|dx50|fmp4|mp4v)$/i;
+const START_CODE = Uint8Array.of(0, 0, 1);
+/** Where B-frames are looked for. Higher: a video with gaps takes longer. Lower: some are missed. */
+const SEARCHED_BYTES = 16 * 1024 ** 2;
 const KEY_FRAME = 0x10;
 const OPEN_DML_NO_KEY_FRAME = 0x80000000;
 
@@ -29,7 +34,7 @@ export async function aviTimeline(file: FileWindow): Promise<FrameTimeline> {
   const chunks = await chunksIn(file, named(parts, "AVI "));
   const { number, header, description } = await findVideoStream(file, named(chunks, "hdrl"));
   const rate = header.readUInt32LE(24) / header.readUInt32LE(20);
-  const isH264 = /^([hx]264|avc1)$/i.test(header.toString("latin1", 4, 8));
+  const isH264 = H264.test(header.toString("latin1", 4, 8));
   const packets = new PacketList(file, isH264 ? "h264" : "other");
   let lastStart = 0;
   const add: Visit = (start, bytes, isKey) => {
@@ -46,7 +51,25 @@ export async function aviTimeline(file: FileWindow): Promise<FrameTimeline> {
     const isFinished = start < lastStart && lastStart < end && end <= file.size;
     if (!isFinished) throw new UnknownTimes("The last part has no index");
   }
-  return { ...await packets.frames(), rate, length: packets.count, lagFrames: LAG_FRAMES };
+  const frames = await packets.frames();
+  const hasLaggingTimes = frames.times.length < packets.count &&
+    await hasBFrames(file, named(chunks, "movi"), header.toString("latin1", 4, 8));
+  return { ...frames, rate, length: packets.count, lagFrames: LAG_FRAMES, hasLaggingTimes };
+}
+
+/** Looks for a picture that is stored after a later one, among the first. */
+async function hasBFrames(file: FileWindow, { start }: Span, codec: string): Promise<boolean> {
+  const isH264 = H264.test(codec);
+  if (!isH264 && !MPEG4.test(codec)) return false;
+  const bytes = await file.read(start, Math.min(file.size - start, SEARCHED_BYTES));
+  for (let at = bytes.indexOf(START_CODE); at >= 0; at = bytes.indexOf(START_CODE, at + 1)) {
+    const [unit = 0, head = 0] = bytes.subarray(at + START_CODE.length, at + START_CODE.length + 2);
+    // A first slice begins with the bit 1, and then has the code 010 or 00111 if it is a B-slice.
+    const isBSlice = (unit & 0x9f) === 1 && (head >> 4 === 0b1010 || head >> 2 === 0b100111);
+    const isBPlane = unit === 0xb6 && head >> 6 === 2;
+    if (isH264 ? isBSlice : isBPlane) return true;
+  }
+  return false;
 }
 
 async function findVideoStream(

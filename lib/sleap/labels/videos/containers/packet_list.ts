@@ -37,6 +37,8 @@ export interface FrameTimeline {
   readonly length: number;
   /** A decoder may give a frame the time of one that comes up to this many frames later. */
   readonly lagFrames?: number;
+  /** Set if the frames are uneven, and each one's own time is in fact one of those later ones. */
+  readonly hasLaggingTimes?: boolean;
 }
 
 /** Takes packets in decoding order. Its methods throw {@linkcode UnknownTimes}. */

@@ -70,18 +70,22 @@ def write_poses(series: list[Any], poses: dict[int, Any], length: int) -> None:
             position[start:stop], score[start:stop] = points[:, part, :2], points[:, part, 2]
 
 
+def is_even(times: Floats) -> bool:
+    steps = np.diff(times)
+    return bool(len(steps) > 0 and steps[0] > 0 and np.ptp(steps) < EVEN_S)
+
+
 def write_times(series: list[Any], times: Floats) -> None:
     """Stores a rate, or else one list of times to which the other series link.
 
     If the times are NaN, so is the rate. Any number would be read as seconds.
     """
-    steps = np.diff(times)
-    is_even = len(steps) > 0 and steps[0] > 0 and np.ptp(steps) < EVEN_S
-    if is_even or np.isnan(times[0]):
+    has_rate = is_even(times)
+    if has_rate or np.isnan(times[0]):
         for one in series:
             del one["timestamps"]
             one.create_dataset("starting_time", data=0.0).attrs.update(
-                rate=1 / steps[0] if is_even else np.nan, unit="seconds"
+                rate=1 / (times[1] - times[0]) if has_rate else np.nan, unit="seconds"
             )
         return
     shared = resize(series[0], "timestamps", times.shape, (min(CHUNK_FRAMES, len(times)),), np.nan)

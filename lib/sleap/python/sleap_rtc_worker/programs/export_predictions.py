@@ -27,10 +27,11 @@ import sleap_io as sio
 from ..exports.export_memory import admit_export
 from ..exports.further_tracks import separate_tracks
 from ..exports.nwb_names import fit_names_to_nwb
-from ..exports.nwb_series import placeholder_frame, poses_by_track, replace_placeholders
+from ..exports.nwb_series import is_even, placeholder_frame, poses_by_track, replace_placeholders
 from ..exports.whole_frames import frames_by_video, skeletons_of
-from ..fixes.exact_frames import open_exactly, replace_reader
+from ..fixes.exact_frames import LAST_FRAME, ExactVideo, open_exactly, replace_reader
 from ..fixes.video_decoders import DELAYED_MAX
+from ..poses.arrays import Floats
 from ..stage.program_state import retire_process
 from ..stage.progress import Progress, report_phase
 from ..stage.stage_order import ExportOrder
@@ -44,7 +45,9 @@ ENDINGS = {"nwb": ".nwb", "mp4": ".rendered.mp4"}
 NAMED_MAX = 5
 # What some models find instead of poses.
 OTHER_RESULTS = ("centroids", "masks", "bboxes", "label_images")
-# For images and HDF5, which have no frame rate.
+# FFmpeg's formats that store times. It gives 25 frames a second to a raw stream, whatever its name.
+TIMED_CONTAINERS = ("asf", "avi", "flv", "matroska", "mov", "mpeg", "mpegts")
+# The pace of a rendered video, for images and HDF5, which have no frame rate.
 DEFAULT_FPS = 30.0
 # NWB requires a session's start, which no pose file records. sleap-io would state the present time.
 UNKNOWN_SESSION = {
@@ -107,69 +110,67 @@ def listed(items: list[str]) -> str:
     return ", ".join(items[:NAMED_MAX]) + more
 
 
-def recorded_times(order: Order, video: Any, frames: list[int]) -> "dict[int, float | None]":
-    """Returns the milliseconds that the video's file gives these frames, which start with 0."""
-    backend = video.backend
-    if hasattr(backend, "get_timestamp"):
-        # The clock of a .seq file counts from 1970, so its last digits are rounding errors.
-        start = backend.get_timestamp(0)
-        return {frame: round(1000 * (backend.get_timestamp(frame) - start), 3) for frame in frames}
-    exact = None if backend is None else open_exactly(video.filename)
-    if exact is None:
-        return {}
-    last = range(max(0, frames[-1] - DELAYED_MAX), frames[-1] + 1)
-    times: dict[int, float | None] = {}
-    if order.reading == "seek" and backend.plugin == "pyav":
-        # sleap-io takes it for AV1. It seeks as if the rate were even, and so may show another frame.
-        seconds = {frame: backend.reader.metadata(index=frame)["time"] for frame in frames}
-        times = {frame: time and 1000 * time for frame, time in seconds.items()}
-    elif order.reading == "count" or backend.plugin != "opencv":
-        exact.limit(last.stop)
-        times = {frame: exact.time_of(frame) for frame in sorted({*frames, *last})}
-    else:
-        import cv2
-
-        for frame in frames:
-            backend.get_frame(frame)
-            times[frame] = backend.reader.get(cv2.CAP_PROP_POS_MSEC)
+def counted_times(exact: ExactVideo) -> "Floats | None":
+    """Returns the seconds since the first frame for each frame, if the file records them."""
+    exact.limit(LAST_FRAME)
+    if exact.packets.container not in TIMED_CONTAINERS:
+        return None
+    times = np.array([exact.time_of(frame) for frame in range(exact.stop)], dtype=float)
     # In AVI a frame has the time of a later packet, so the last few have none.
-    for earlier, frame in zip(times, list(times)[1:]):
-        if frame in last and times[frame] == 0 and backend.fps:
-            times[frame] = (times[earlier] or 0) + (frame - earlier) * 1000 / backend.fps
+    count = max(len(np.trim_zeros(times, "b")), len(times) - DELAYED_MAX, 1)
+    times = (times - times[0]) / 1000
+    steps = np.diff(times[:count])
+    if not ((steps >= 0).all() and (len(times) == 1 or steps.any())):
+        return None
+    times[count:] = np.arange(count, len(times)) * steps[0] if is_even(times[:count]) else np.nan
     return times
 
 
-def seeks_backwards(order: Order, video: Any, frames: list[int]) -> bool:
-    """Returns whether unordered times are those of a sound file, in which a seek has landed early."""
-    exact = open_exactly(video.filename) if order.reading == "seek" else None
-    if exact is None:
-        return False
-    exact.limit(frames[-1] + 1)
-    return exact.has_times
+def sought_time(backend: Any, frame: int) -> "float | None":
+    """Returns the seconds of the picture that a seek finds, which takes the rate for even."""
+    if backend.plugin == "pyav":
+        seconds = backend.reader.metadata(index=frame)["time"]
+        return None if seconds is None else float(seconds)
+    import cv2
+
+    backend.get_frame(frame)
+    return float(backend.reader.get(cv2.CAP_PROP_POS_MSEC)) / 1000
 
 
-def frame_times(order: Order, video: Any, frames: list[int]) -> "tuple[Any, str | None]":
-    """Returns seconds since the first frame, by frame number, and how they are inexact if they are.
+def frame_times(order: Order, video: Any, frames: list[int]) -> "Floats | None":
+    """Returns each frame's seconds since the first, or NaN. None if the video records no times."""
+    backend = video.backend
+    if hasattr(backend, "get_timestamp"):
+        stamps = np.array([backend.get_timestamp(frame) for frame in range(len(video))])
+        # The clock of a .seq file counts from 1970, so its last digits are rounding errors.
+        counted = np.round(stamps - stamps[0], 6)
+        if (np.diff(counted) < 0).any() or (len(counted) > 1 and not counted.any()):
+            return None
+    else:
+        exact = None if backend is None else open_exactly(video.filename)
+        if exact is None or (counted := counted_times(exact)) is None:
+            return None
+    times = np.pad(counted, (0, max(0, max(frames) + 1 - len(counted))), constant_values=np.nan)
+    if order.reading == "seek" and getattr(backend, "plugin", None) in ("opencv", "pyav"):
+        start = sought_time(backend, 0) or 0
+        for frame in sorted(frames):
+            if time := sought_time(backend, frame):
+                times[frame] = time - start
+            elif frame > 0 and not is_even(counted):
+                # It is one of the last few pictures of an AVI file.
+                times[frame] = np.nan
+    return times
 
-    Only the times of `frames` are read. The others have no poses, and are spaced evenly.
-    """
-    frames = sorted({0, *frames})
+
+def missing_times(video: Any, frames: list[int]) -> tuple[Floats, str]:
+    """Returns NaN for each frame, and the end of a sentence that says why."""
     length, *_ = video.backend_metadata.get("shape") or [0]
-    numbers = np.arange(max(frames[-1] + 1, length), dtype=float)
-    fps = getattr(video, "fps", None) or video.backend_metadata.get("fps")
-    known = recorded_times(order, video, frames)
-    recorded = np.array([known.get(frame) for frame in frames], dtype=float)
-    is_ordered = (np.diff(recorded) >= 0).all() and (len(frames) == 1 or recorded[-1] > recorded[0])
-    if np.isfinite(recorded).all() and (is_ordered or seeks_backwards(order, video, frames)):
-        times = np.interp(numbers, frames, (recorded - recorded[0]) / 1000)
-        step = times[-1] / frames[-1] if len(frames) > 1 else 1 / (fps or DEFAULT_FPS)
-        return times + step * (numbers - frames[-1]).clip(0), None
-    if not fps:
-        return numbers * np.nan, "are not known (NaN), because the video has no frame rate"
-    return (
-        numbers / fps,
-        "assume an even frame rate, because the frames' own times are not available",
+    reason = (
+        "the job did not get the video. Export the predictions again while it is in place"
+        if video.backend is None
+        else "the video records none"
     )
+    return np.full(max(max(frames) + 1, length), np.nan), f"are not known (NaN), because {reason}"
 
 
 def save_nwb(order: Order, labels: Any, videos: list[list[Any]], path: str) -> None:
@@ -187,7 +188,9 @@ def save_nwb(order: Order, labels: Any, videos: list[list[Any]], path: str) -> N
     progress = Progress("exporting", 2 * len(videos) + 1, "steps", format="nwb")
     for index, (video, frames) in enumerate(zip(labels.videos, videos)):
         progress.report(2 * index)
-        times, caveat = frame_times(order, video, [int(frame.frame_idx) for frame in frames])
+        numbers = [int(frame.frame_idx) for frame in frames]
+        known = frame_times(order, video, numbers)
+        times, caveat = missing_times(video, numbers) if known is None else (known, None)
         progress.report(2 * index + 1)
         series.append((poses_by_track(frames), times))
         files = [owner_path(order, first_file(video))]
