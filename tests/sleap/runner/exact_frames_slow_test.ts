@@ -33,6 +33,14 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
   ["av1.mkv", ALL, /header does not give its length/],
   ["live.mkv", ALL, /header does not give its length/],
   ["cut.mp4", ALL, /^[^\n]*has 120 readable frames[^\n]*\n$/],
+  // Each JPEG picture, or one, lacks its last bytes.
+  ["short.avi", ALL, /^$/],
+  ["short_once.avi", ALL, /^$/],
+  ["short_marked.avi", ALL, /^$/],
+  ["ffv1.mkv", ALL, /^$/],
+  ["unheard plain.mp4", ALL, /^$/],
+  ["unheard dropped.avi", ALL, /has 120 readable frames/],
+  ["unheard open.slp --frames 57,79,101 --only_suggested_frames", [57, 79, 101], /^$/],
   ["labels.slp --video_index 0 --frames 80-82", [80, 81, 82], JUMP],
   // These are the pictures that SLEAP's window shows for frames 80 to 82.
   ["labels.slp --video_index 0 --frames 80-82 --gui", [70, 71, 72], /^$/],
@@ -58,6 +66,11 @@ const DAMAGED: [line: string, wanted: [number, number], lost?: [number, number]]
   ["garbage.mp4", [0, 119], [45, 59]],
   ["hole.mp4", [0, 119], [40, 59]],
   ["patched_up.mp4", [0, 119], [40, 59]],
+  ["unheard patched_up.mp4", [0, 119], [40, 59]],
+  ["checksum_ffv1.avi", [0, 119], [40, 59]],
+  ["checksum_ffv1.mkv --frames 50-70", [50, 70], [50, 59]],
+  ["halved.avi", [0, 119], [40, 44]],
+  ["overrun_once.avi", [0, 119], [40, 40]],
   ["ahead.mp4", [0, 119], [44, 59]],
   ["leading.mp4", [0, 119], [47, 59]],
   // Frame 46 is in the file, but not the two before it.
@@ -79,15 +92,17 @@ const REFUSED: [line: string, error: RegExp][] = [
   ["dropped.mkv --frames 130-140", /--frames starts at 130, but the last frame is 119/],
   // sleap-io would give the picture of frame 46.
   ["damaged.slp --frames 70 --only_suggested_frames", /reference.mp4 is damaged near frame 70/],
+  ["unheard damaged.slp --frames 70 --only_suggested_frames", /is damaged near frame 70/],
   ["all.mp4 --frames 5-50", /All requested frames of all.mp4 are damaged/],
 ];
 
 const findingsSchema = z.object({
   misread: z.record(z.string(), z.array(z.int())),
   decoded: z.object({ frames: z.int(), seeks: z.int() }),
+  usable: z.array(z.boolean()),
   unreadable: z.string(),
   failing_disk: z.string(),
-  unread: z.array(z.unknown()),
+  unread: z.record(z.string(), z.unknown()),
   predictions: z.array(
     z.object({
       frames: z.array(z.int()),
@@ -105,21 +120,33 @@ Deno.test(
     withFolder(async (folder) => {
       const lines = [...CASES, ...DAMAGED, ...REFUSED].map(([line]) => line);
       const output = await sleapPython(UNEVEN_VIDEOS, folder, ...lines);
-      const { misread, decoded, unread, unreadable, failing_disk, predictions } = findingsSchema
-        .parse(
-          JSON.parse(output),
-        );
+      const { misread, decoded, usable, unread, unreadable, failing_disk, predictions } =
+        findingsSchema
+          .parse(
+            JSON.parse(output),
+          );
       await test.step("every frame is found after jumps in both directions", () => {
         deepEqual(Object.entries(misread).filter(([, frames]) => frames.length > 0), []);
       });
       await test.step("a regular video's end is not decoded, and a seek must pass a key frame", () => {
         deepEqual(decoded, { frames: 15, seeks: 1 });
       });
-      await test.step("the quality check misses a damaged frame, but no hidden one", () => {
-        deepEqual(unread, [[0], [0], [15, [45, 59]]]);
+      await test.step("the quality check misses a damaged frame, but no hidden or dropped one", () => {
+        deepEqual(unread, {
+          "cut.mp4": [0],
+          "hidden_end.mp4": [0],
+          "reference.mp4": [15, [45, 59]],
+          "dropped.avi": [0],
+          "dropped.mkv": [0],
+          "sound.mkv": [0],
+          "cut_off.mkv": [60],
+        });
       });
       await test.step("an unreadable video fails, although sleap-nn 0.3.3 would find it empty", () => {
         match(unreadable, /Cannot read any frame of unreadable.mp4/);
+      });
+      await test.step("a JPEG picture may lack its last corner, but no longer strip", () => {
+        deepEqual(usable, [true, true, false, false]);
       });
       await test.step("a disk's error is not taken for a video without hidden packets", () => {
         deepEqual(failing_disk, "EIO");
@@ -139,7 +166,10 @@ Deno.test(
           const wanted = ALL.slice(first, last + 1)
             .filter((frame) => lost === undefined || frame < lost[0] || frame > lost[1]);
           deepEqual({ frames, shown }, { frames: wanted, shown: wanted });
-          equal(warning?.match(/have no poses: ([^.]*)\./)?.[1], lost?.join("-"));
+          equal(
+            warning?.match(/have no poses: ([^.]*)\./)?.[1],
+            lost && [...new Set(lost)].join("-"),
+          );
         });
       }
       for (const [line, error] of REFUSED) {

@@ -1,7 +1,7 @@
 """Runs exact_frames.py on videos with dropped frames, sound and damage, and prints JSON.
 
 Arguments: FOLDER LINE... Each LINE is an input of `sleap-nn predict`, and its options.
-Each frame shows its own number.
+With `unheard` in front, OpenCV's complaints go unheard, as on Windows. Each frame shows its own number.
 """
 
 import contextlib
@@ -18,11 +18,13 @@ from pathlib import Path
 from unittest import mock
 
 import av
+import cv2
 import imageio_ffmpeg
 import numpy as np
 import sleap_io as sio
+from sleap_rtc_worker.fixes import damaged_seeks, exact_frames
 from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, UnknownPlace, open_exactly
-from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
+from sleap_rtc_worker.fixes.video_decoders import Complaints, OpenCvDecoder, decodes_to_corner
 from sleap_rtc_worker.fixes.video_packets import list_packets
 from sleap_rtc_worker.programs import measure_quality
 from sleap_rtc_worker.programs.exact_prediction import predict_exactly
@@ -63,8 +65,19 @@ INTACT = {
     "reordered.avi": f"{H264} -bf 2",
     "open.mp4": f"{H264} -bf 2 -x264-params open-gop=1",
     "xvid.avi": "-c:v mpeg4 -q:v 3 -sc_threshold 1000000000",
-    "jpeg.avi": "-c:v mjpeg -q:v 3",
+    "jpeg.avi": "-c:v mjpeg -q:v 3 -vf pad=64:80",
+    "ffv1.avi": "-c:v ffv1 -level 3 -slicecrc 1",
+    "ffv1.mkv": "-c:v ffv1 -level 3 -slicecrc 1",
 }
+MEASURED = [
+    "cut.mp4",
+    "hidden_end.mp4",
+    "reference.mp4",
+    "dropped.avi",
+    "dropped.mkv",
+    "sound.mkv",
+    "cut_off.mkv",
+]
 
 
 def draw(number):
@@ -130,6 +143,18 @@ def cut_after(source, target, frame):
     Path(target).write_bytes(Path(source).read_bytes()[: sorted(packets)[frame][1] + 8])
 
 
+def shorten_pictures(target, frames, missing, end=b""):
+    """Copies the Motion JPEG video, with `end` in place of the last bytes of these frames."""
+    with av.open("jpeg.avi") as source, av.open(target, "w") as file:
+        stream = file.add_stream_from_template(source.streams.video[0])
+        stream.time_base = source.streams.video[0].time_base
+        for number, old in enumerate(one for one in source.demux(video=0) if one.size):
+            packet = av.Packet(bytes(old)[:-missing] + end if number in frames else bytes(old))
+            packet.pts, packet.dts, packet.time_base = old.pts, old.dts, old.time_base
+            packet.stream, packet.is_keyframe = stream, True
+            file.mux(packet)
+
+
 def encode(name, options):
     """Has FFmpeg encode numbered frames with some grain, and a key frame every 20."""
     grain = np.random.default_rng(1).integers(0, 20, (LENGTH, 64, 64), np.uint8)
@@ -152,6 +177,14 @@ def write_damaged():
     overwrite("simple.mp4", "hole.mp4", 0.3, bytes(32))
     overwrite("simple.mp4", "patched_up.mp4", 0.3, b"\0\0\1\x0c")
     cut_after("reordered.mp4", "cut_off.mp4", 46)
+    cut_after("simple.mkv", "cut_off.mkv", 59)
+    for name in "ffv1.avi", "ffv1.mkv":
+        overwrite(name, f"checksum_{name}", 0.3, b"\x55")
+    shorten_pictures("short.avi", range(LENGTH), 8)
+    shorten_pictures("short_once.avi", [40], 8)
+    shorten_pictures("short_marked.avi", range(LENGTH), 8, b"\xff\xd9")
+    shorten_pictures("overrun_once.avi", [40], 8, b"\xff\xd9")
+    shorten_pictures("halved.avi", range(40, 45), 600)
 
 
 def hide_end(source, target, frames):
@@ -160,6 +193,13 @@ def hide_end(source, target, frames):
     at = data.rindex(b"elst") + 12
     data[at : at + 4] = ((LENGTH - frames) * 1000 // 30).to_bytes(4, "big")
     Path(target).write_bytes(data)
+
+
+def usable_without(share_of_row, channels):
+    """Returns whether a wide JPEG picture is usable if it lacks this share of its last 16 rows."""
+    noise = np.random.default_rng(1).integers(0, 256, (160, 1000, channels), np.uint8)
+    jpeg = cv2.imencode(".jpg", noise)[1].tobytes()
+    return decodes_to_corner(jpeg[: -int(len(jpeg) / 10 * share_of_row)], 1000, 160)
 
 
 def count_decoded(path, frames):
@@ -224,7 +264,11 @@ def predict(line):
         shown.update({frame: number_of(video[frame]) for frame in frames if frame < len(video)})
 
     sys.modules["sleap_nn.cli"] = types.SimpleNamespace(cli=cli)
-    with contextlib.redirect_stderr(io.StringIO()) as notes:
+    with contextlib.redirect_stderr(io.StringIO()) as notes, contextlib.ExitStack() as stack:
+        if line != (line := line.removeprefix("unheard ")):
+            stack.enter_context(mock.patch.object(Complaints, "take", return_value=False))
+            for module in exact_frames, damaged_seeks:
+                stack.enter_context(mock.patch.object(module, "HEARS_COMPLAINTS", False))
         try:
             predict_exactly(["predict", "--model_paths", "m", "--data_path", *line.split()])
         except SystemExit as end:
@@ -275,11 +319,10 @@ print(
         {
             "misread": misread,
             "decoded": decoded,
+            "usable": [usable_without(share, count) for share in (0.05, 0.3) for count in (1, 3)],
             "unreadable": unreadable,
             "failing_disk": flags_on_failing_disk("cut.mp4"),
-            "unread": [
-                count_unread(name) for name in ("cut.mp4", "hidden_end.mp4", "reference.mp4")
-            ],
+            "unread": {name: count_unread(name) for name in MEASURED},
             "predictions": [predict(line) for line in LINES],
         }
     )

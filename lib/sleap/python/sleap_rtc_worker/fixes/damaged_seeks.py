@@ -13,7 +13,7 @@ from typing import Any
 from ..upstream.availability import must_fit
 from ..upstream.patching import once_per_program
 from .exact_frames import LAST_FRAME, UnknownPlace, read_frames_with
-from .video_decoders import DELAYED_MAX, Complaints
+from .video_decoders import DELAYED_MAX, HEARS_COMPLAINTS, Complaints
 from .video_packets import list_packets
 
 # A seek decodes from the key frame that is so many frames before its goal.
@@ -48,6 +48,7 @@ def refuse_damaged_seeks() -> None:
         try:
             return plain(backend, frame)
         finally:
-            if complaints.take() and (fps := getattr(backend, "fps", None)):
+            is_suspect = complaints.take() or not HEARS_COMPLAINTS
+            if is_suspect and (fps := getattr(backend, "fps", None)):
                 with lock:
                     require_sound(backend.filename, int(frame), 1000 / fps)

@@ -21,7 +21,7 @@ from typing import Any
 from ..stage.program_state import PROCESS
 from ..upstream.availability import fits, require_names
 from ..upstream.patching import Function, intercept, once_per_program, patch
-from .video_decoders import DELAYED_MAX, OpenCvDecoder, PyAvDecoder
+from .video_decoders import DELAYED_MAX, HEARS_COMPLAINTS, OpenCvDecoder, PyAvDecoder
 from .video_packets import NAL_CODECS, Packets, list_packets
 
 # Clients print the lines that begin with this.
@@ -91,6 +91,13 @@ class ExactVideo:
     def has_times(self) -> bool:
         """Whether `limit` has found a distinct time for each frame."""
         return bool(self._times)
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether the frames that the header counts beyond `stop` are only gaps in time."""
+        packets = self.packets
+        decodable = len(packets.times) - len(packets.hidden) - DELAYED_MAX
+        return self.stop >= decodable and not packets.structure.is_cut and packets.reach_end()
 
     def limit(self, stop: int) -> None:
         """Sets `stop`, or the end of the video if that comes first."""
@@ -249,7 +256,8 @@ class ExactVideo:
         self._move_to(frame)
         is_reached = self._decode_to(frame + 1)
         decoder = self._decoder
-        has_failed, has_complained = decoder.take_failure(), decoder.take_complaint()
+        has_failed = decoder.take_failure()
+        has_complained = decoder.take_complaint() or not HEARS_COMPLAINTS
         is_at_cut = self.packets.structure.is_cut and frame + 2 * DELAYED_MAX >= self.stop
         # Only PyAV tells which packets are damaged, and its AV1 decoder names later ones.
         if has_failed and not is_at_cut and (self._kind is PyAvDecoder or not self.packets.codec):
@@ -334,7 +342,8 @@ def describe_unknown_place(path: str, near: int, known: int) -> str:
     return (
         f"{os.path.basename(path)} is damaged near frame {near}, and the file does not tell the "
         f"numbers of the later frames. Restore it from a backup, or {part}encode it again with "
-        "`ffmpeg -i VIDEO -fps_mode passthrough NEW.mp4`, which numbers the remaining frames anew."
+        "`ffmpeg -i VIDEO -fps_mode passthrough -enc_time_base 1/90000 NEW.mp4`, which numbers the "
+        "remaining frames anew."
     )
 
 

@@ -1,8 +1,11 @@
 """Decodes a video in order with OpenCV or PyAV, and notices when the decoder meets damage."""
 
+import contextlib
 import ctypes
 import functools
+import math
 import os
+import struct
 import sys
 from collections.abc import Iterator
 from typing import Any
@@ -19,6 +22,13 @@ OPENCV_OPTIONS = "OPENCV_FFMPEG_CAPTURE_OPTIONS"
 LINE_BYTES = 1_024
 # `_IOLBF` in C.
 LINE_BUFFERED = 1
+# The marker of the segment that gives the size of a baseline picture.
+JPEG_HEADER = b"\xff\xc0"
+# The pixels at the end of a JPEG picture that may be missing. They then show an earlier picture.
+# Higher: an animal fits into them. Lower: a plain picture that lacks a few bytes counts as damaged.
+CORNER_HEIGHT, CORNER_WIDTH = 16, 128
+# On Windows, OpenCV's FFmpeg has a C library of its own, whose `stderr` is out of reach.
+HEARS_COMPLAINTS = os.name == "posix"
 
 
 def format_flags(by_index: bool) -> str:
@@ -37,7 +47,7 @@ def last_c_error_line() -> "ctypes.Array[ctypes.c_char]":
 
     That is the only place where OpenCV tells of a damaged picture that FFmpeg has patched up.
     """
-    if os.name != "posix":
+    if not HEARS_COMPLAINTS:
         return ctypes.create_string_buffer(LINE_BYTES)
     libc = ctypes.CDLL(None)
     libc.calloc.restype = ctypes.c_void_p
@@ -68,6 +78,54 @@ class Complaints:
             cls.total += 1
             line[at + 1] = b"-"
         return cls.total
+
+
+@contextlib.contextmanager
+def pyav_errors() -> Iterator[list[tuple[int, str, str]]]:
+    """Yields a list that collects the level, source and text of the errors that PyAV's FFmpeg logs."""
+    from av import logging
+
+    level, skips = logging.get_level(), logging.get_skip_repeated()
+    logging.set_level(logging.ERROR)
+    logging.set_skip_repeated(False)
+    try:
+        with logging.Capture() as errors:
+            yield errors
+    finally:
+        logging.set_level(level)
+        logging.set_skip_repeated(skips)
+
+
+def decodes_to_corner(jpeg: bytes, width: int, height: int) -> bool:
+    """Returns whether a JPEG picture decodes without an error up to its bottom right corner.
+
+    Its blocks are one sequence. A header that gives a slightly smaller area therefore stops the
+    decoder before the last ones.
+    """
+    import av
+
+    at = 2
+    while jpeg[at : at + 1] == b"\xff" and not jpeg.startswith(JPEG_HEADER, at):
+        at += 2 + int.from_bytes(jpeg[at + 2 : at + 4], "big")
+    header = jpeg[at : at + 12]
+    # With another size, it is one of the two fields of an interlaced picture.
+    size = struct.pack(">2H", height, width)
+    if len(header) < 12 or not header.startswith(JPEG_HEADER) or header[5:9] != size:
+        return False
+    # A block of a colour picture has as many squares of 8 pixels as the first channel says.
+    squares = divmod(header[11], 16) if header[9] > 1 else (1, 1)
+    across, down = (8 * max(1, count) for count in squares)
+    columns = math.ceil(width / across)
+    spare = min(columns, CORNER_WIDTH // across) * (CORNER_HEIGHT // down)
+    needed = max(1, columns * math.ceil(height / down) - spare)
+    columns = min(range(columns, 2 * columns), key=lambda count: -needed % count)
+    size = struct.pack(">2H", math.ceil(needed / columns) * down, columns * across)
+    decoder = av.CodecContext.create("mjpeg", "r")
+    decoder.options = {"err_detect": "explode"}
+    try:
+        return len(decoder.decode(av.Packet(jpeg[: at + 5] + size + jpeg[at + 9 :]))) > 0
+    except av.error.FFmpegError:
+        return False
 
 
 class OpenCvDecoder:

@@ -8,6 +8,7 @@ import bisect
 import contextlib
 import itertools
 import math
+import re
 import statistics
 from array import array
 from collections.abc import Iterator
@@ -15,7 +16,14 @@ from importlib.util import find_spec
 from typing import Any
 
 from .container_damage import Structure, check_structure
-from .video_decoders import DELAYED_MAX, OpenCvDecoder, can_follow_index, format_flags
+from .video_decoders import (
+    DELAYED_MAX,
+    OpenCvDecoder,
+    can_follow_index,
+    decodes_to_corner,
+    format_flags,
+    pyav_errors,
+)
 
 # Each packet of these codecs is one picture. Older codecs also have packets without one.
 NAL_CODECS = ("h264", "hevc")
@@ -29,6 +37,16 @@ HEADER_BYTES_MAX = 12
 REORDERED_STEPS = 4
 # These decoders neither mark a picture as damaged nor fail, unless they are told to.
 LENIENT_CODECS = ("hevc", "mjpeg")
+# What FFmpeg logs if a check of a lossless picture fails. It then repeats a part of the one before.
+FAILED_CHECK = re.compile("CRC mismatch|bytestream end mismatch|slice pointer chain broken")
+# A container may round times to a millisecond.
+ROUNDING_S = 0.002
+# The longest that the last packet of a sound, with its delay, is taken to last.
+OTHER_PACKET_S = 0.5
+JPEG_END = b"\xff\xd9"
+# If this share of JPEG pictures runs out of data before its end marker, the camera writes them so. In
+# fewer, that is a sign of changed bytes, which shift all later blocks. Lower: such damage goes unnoticed.
+SHORT_SHARE_MIN = 0.25
 
 
 def has_hole(data: bytes, has_lengths: bool) -> bool:
@@ -72,9 +90,12 @@ class Packets:
         self.path, self.by_index = path, by_index
         # Empty if PyAV has not listed the packets.
         self.codec = ""
+        # FFmpeg's first name for the file's format.
+        self.container = ""
         # In milliseconds, as OpenCV gives them.
         self.times: list[float] = []
         self.keys: list[int] = []
+        self._offsets = array("q")
         # An edit list hides these.
         self.hidden: set[int] = set()
         # If the file is cut off, the pictures after this time cannot be counted.
@@ -88,10 +109,11 @@ class Packets:
         self.gap_at: int | None = None
 
     def scan(self, count: "int | None") -> None:
-        offsets, is_partial, stamp, data = array("q"), False, 0, b""
+        offsets, is_partial, stamp, data = self._offsets, False, 0, b""
         with demuxing(self.path, format_flags(self.by_index)) as (stream, packets):
             container, stated = stream.container.format.name, stream.frames
             context, tick = stream.codec_context, float(stream.time_base * 1000)
+            self.container = container.split(",")[0]
             self.codec, origin = context.name, stream.start_time or 0
             has_lengths = self.codec in NAL_CODECS and (context.extradata or b"")[:1] == b"\1"
             self.has_own_times = not context.has_b_frames
@@ -165,6 +187,27 @@ class Packets:
             gaps = (time for time, step in steps[-REORDERED_STEPS:] if step > 1.5 * usual)
             self.end_ms = next(gaps, math.inf)
 
+    def reach_end(self) -> bool:
+        """Returns whether the pictures, or another stream, last as long as the header says."""
+        if not self.codec:
+            return False
+        import av
+
+        times = sorted(self.times)
+        # A picture lasts until the next, so the last may be as long as any.
+        lasting_s = max((later - time for time, later in zip(times, times[1:])), default=0) / 1000
+        with demuxing(self.path, format_flags(self.by_index)) as (stream, _packets):
+            container = stream.container
+            end_s = (container.duration or math.inf) / av.time_base - lasting_s - ROUNDING_S
+            if times[-1] / 1000 >= end_s:
+                return True
+            with contextlib.suppress(av.error.FFmpegError):
+                others = (
+                    one for one in container.demux() if one.stream.index != stream.index and one.pts
+                )
+                return any(one.pts * one.time_base >= end_s - OTHER_PACKET_S for one in others)
+        return False
+
     def spoiled(self) -> set[int]:
         """Returns the damaged packets, and those that may refer to them."""
         spoiled: set[int] = set()
@@ -191,8 +234,10 @@ class Packets:
         # The pictures that are shown before the key frame need the group before it.
         wanted = {at for at in range(first, stop) if self.times[at] >= self.times[first]}
         shown: list[int] = []
-        with demuxing(self.path, format_flags(self.by_index)) as (stream, packets):
+        short: list[int] = []
+        with self._demuxing_from(first) as (stream, packets), pyav_errors() as errors:
             decoder = stream.codec_context
+            size = stream.width, stream.height
             # With threads, an error is reported for a later packet.
             decoder.thread_count = 1
             decoder.options = {"err_detect": "explode"} if self.codec in LENIENT_CODECS else {}
@@ -202,16 +247,43 @@ class Packets:
                 self.damaged.update(frame.pts for frame in frames if frame.is_corrupt)
 
             before = b""
-            for index, packet in itertools.islice(enumerate(packets), first, stop):
-                packet.pts = index
+            for index, packet in zip(range(first, stop), packets):
+                packet.pts, data = index, bytes(packet)
                 try:
                     take(decoder.decode(packet) if index in wanted else [])
                 except av.error.FFmpegError:
-                    self._add_damaged(index, bytes(packet), before)
-                before = bytes(packet)
+                    if self.codec == "mjpeg" and decodes_to_corner(data, *size):
+                        shown.append(index)
+                        short += [index] * data.rstrip(b"\0").endswith(JPEG_END)
+                    else:
+                        self._add_damaged(index, data, before)
+                if any(FAILED_CHECK.search(text) for _, _, text in errors):
+                    self.damaged.add(index)
+                errors.clear()
+                before = data
             with contextlib.suppress(av.error.FFmpegError):
                 take(decoder.decode(None))
+        if len(short) < SHORT_SHARE_MIN * len(wanted):
+            self.damaged.update(short)
         return shown, sorted(wanted - self.hidden - {*shown})
+
+    @contextlib.contextmanager
+    def _demuxing_from(self, first: int) -> Iterator[tuple[Any, Iterator[Any]]]:
+        """Like `demuxing`, from the key frame `first` on. Seeks to it if its offset identifies it."""
+        import av
+
+        flags, offset = format_flags(self.by_index), self._offsets[first]
+        if first > 0 and not self.by_index and self._offsets.count(offset) == 1:
+            with demuxing(self.path, flags) as (stream, packets):
+                ticks = round(self.times[first] / 1000 / stream.time_base)
+                with contextlib.suppress(av.error.FFmpegError):
+                    stream.container.seek((stream.start_time or 0) + ticks, stream=stream)
+                key = next((one for one in packets if (one.pos or 0) >= offset), None)
+                if key is not None and key.pos == offset:
+                    yield stream, itertools.chain([key], packets)
+                    return
+        with demuxing(self.path, flags) as (stream, packets):
+            yield stream, itertools.islice(packets, first, None)
 
 
 def list_packets(path: str, count: int) -> Packets:

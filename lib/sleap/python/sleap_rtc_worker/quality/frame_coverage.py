@@ -46,7 +46,7 @@ def measure_coverage(
     if order.range is not None:
         claimed, readable = (len(video),) * 2 if exact is None else (exact.claimed, exact.stop)
         if exact is not None and readable < min(end + 1, claimed):
-            claimed -= len(exact.packets.hidden)
+            claimed = readable if exact.is_complete else claimed - len(exact.packets.hidden)
         expected = max(0, min(end + 1, claimed) - start)
         if not order.keeps_empty_frames or len(listed) == 0:
             frames = np.union1d(listed, np.arange(start, min(end + 1, readable)))
