@@ -4,6 +4,7 @@
 export const DIFFERENCES = [
   "Frame numbers",
   "Video length",
+  "Picture order",
   "Result names",
   "Existing files",
   "Exports",

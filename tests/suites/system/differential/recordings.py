@@ -26,6 +26,8 @@ from pathlib import Path
 from typing import Any
 
 import av
+import h5py
+import imageio.v2 as imageio
 import numpy as np
 import sleap_io as sio
 from sleap_io.io import nwb_predictions
@@ -42,6 +44,13 @@ CODECS = {
     "mpeg4.avi": ("mpeg4", {"g": "10", "qmax": "3"}),
     "av1.mp4": ("libsvtav1", AV1),
 }
+LOSSLESS = dict.fromkeys(["ffv1.avi", "ffv1.mkv"], ("ffv1", {"g": "10", "level": "3"}))
+SOURCES = ["lossy videos"] * 3 + ["FFV1", "numbered pictures"]
+PICTURE_NAMES = ["frame{}.png", "IMG_{:04}.PNG", "cam2_{}_raw.png", "{:03}.png"]
+# Stands for a time that a video does not record.
+NO_TIME = -1.0
+# The frames at the end of an AVI file with B-frames whose times are not in it.
+DELAYED_FRAMES = 2
 # Their index gives the place of every frame, whatever is damaged.
 INDEXED = ["h264.mp4", "h264.mov", "mpeg4.avi"]
 # One seed in so many has damaged videos. The draws of the others do not depend on that.
@@ -81,7 +90,7 @@ def write_video(path: Path, images: list[Any], kind: str, timing: str) -> list[f
     """Returns the time of each frame, in seconds."""
     times = []
     path.parent.mkdir(parents=True, exist_ok=True)
-    codec, options = CODECS[kind]
+    codec, options = (CODECS | LOSSLESS)[kind]
     has_sound = timing == "sound" and not kind.endswith("avi")
     with av.open(str(path), "w") as file:
         stream: Any = file.add_stream(codec, rate=30, options=options, width=SIZE, height=SIZE)
@@ -100,18 +109,24 @@ def write_video(path: Path, images: list[Any], kind: str, timing: str) -> list[f
             samples = av.AudioFrame.from_ndarray(silence, format="fltp", layout="mono")
             samples.sample_rate, samples.pts = 8000, 0
             file.mux([*sound.encode(samples), *sound.encode()])
+    if kind == "h264.avi" and timing in ("dropped frames", "varying rate"):
+        times[-DELAYED_FRAMES:] = [NO_TIME] * DELAYED_FRAMES
     return times
 
 
 def damage(path: Path, chance: random.Random) -> tuple[bytes, list[int]]:
-    """Returns the file with zeros for all that lies between two key frames, and those frames."""
+    """Returns the file with damage to all that lies between two key frames, and those frames."""
     data = bytearray(path.read_bytes())
     with av.open(str(path)) as file:
         packets: list[Any] = [one for one in file.demux(video=0) if one.size > 0]
+        has_checksums = file.streams.video[0].codec_context.name == "ffv1"
     keys = [at for at, one in enumerate(packets) if one.is_keyframe] + [len(packets)]
     key, end = chance.choice([pair for pair in itertools.pairwise(keys) if pair[1] > pair[0] + 1])
     for packet in packets[key + 1 : end]:
         start = data.index(bytes(packet), packet.pos)
+        if has_checksums:
+            data[start + packet.size // 8] ^= 0x10
+            break
         data[start : start + packet.size] = bytes(packet.size)
     return bytes(data), list(range(key + 1, end))
 
@@ -172,6 +187,7 @@ class Job:
 
     chance: random.Random
     has_damage: bool = False
+    is_lossless: bool = False
     # The laptop's videos that differ from those which sleap-nn gets, by their paths.
     damaged: dict[str, bytes] = field(default_factory=dict)
     traits: set[str] = field(default_factory=set)
@@ -194,7 +210,8 @@ class Job:
         return choice
 
     def record(self, stem: str) -> Recording:
-        kind = self.pick(INDEXED if self.has_damage else list(CODECS))
+        kinds = INDEXED if self.has_damage else list(CODECS)
+        kind = self.pick(list(LOSSLESS) if self.is_lossless else kinds)
         timing, presence = self.pick(TIMINGS), self.pick(PRESENCES)
         length, phase = self.chance.randint(45, 60), self.chance.uniform(0, 6)
 
@@ -294,6 +311,7 @@ class Job:
         if formats:
             self.outputs.append(
                 {"path": output, "drop_in": True, "warnings": f"{output}.{WARNINGS}"}
+                | {"times": self.times}
             )
         return [*shared, *repeated("--output_format", formats)]
 
@@ -311,6 +329,24 @@ class Job:
         shards = str(self.chance.randint(2, 3)) if can_shard else "off"
         self.remote = ["track", video.path, "--output", "out", "--shards", shards]
         self.remote += [*dashed(args), *frame_args(frames), *repeated("--export", exports)]
+
+    def pictures(self) -> None:
+        """sleap-nn gets a copy of the folder whose names it sorts by their numbers."""
+        name, first = self.pick(PICTURE_NAMES), self.chance.choice([0, 1, 980])
+        video, phase = Recording("trial", 50, True, []), self.chance.uniform(0, 6)
+        paths = [f"trial/{name.format(first + frame)}" for frame in range(video.length)]
+        for frame, path in enumerate(paths):
+            image = draw([pose(animal, phase + 0.09 * frame) for animal in range(2)])
+            for file in Path("reference", path), Path(f"reference/direct/tidy/{frame:02}.png"):
+                file.parent.mkdir(parents=True, exist_ok=True)
+                imageio.imwrite(file, image, format="png")
+        frames = self.chance.choice([None, list(range(8, 30))])
+        args, exports = self.options(), [one for one in self.exports() if one != "nwb"]
+        self.predict(self.track("direct/tidy", "out/predictions.slp", args, exports), video, frames)
+        self.outputs[-1]["pictures"] = paths
+        self.differences.add("Picture order")
+        self.remote = ["track", "trial", "--output", "out", *dashed(args), *frame_args(frames)]
+        self.remote += repeated("--export", exports)
 
     def batch(self) -> None:
         is_nested = self.pick(["flat folder", "nested folders"]) == "nested folders"
@@ -367,7 +403,7 @@ class Job:
 
     def finish(self) -> dict[str, Any]:
         """Makes the laptop's copy, and returns the project for the comparison."""
-        shutil.copytree("reference", "laptop")
+        shutil.copytree("reference", "laptop", ignore=shutil.ignore_patterns("direct"))
         for path, data in self.damaged.items():
             Path("laptop", path).write_bytes(data)
         for file in (Path("reference", path) for path in self.edited):
@@ -398,9 +434,15 @@ def frame_args(frames: list[int] | None) -> list[str]:
 
 
 def generate(seed: int) -> dict[str, Any]:
-    job = Job(random.Random(seed), has_damage=seed % DAMAGED_EVERY == 0)
+    # A draw of its own, on which those of the job do not depend.
+    source = random.Random(f"recording {seed}").choice(SOURCES)
+    has_damage = seed % DAMAGED_EVERY == 0 and source != "numbered pictures"
+    job = Job(random.Random(seed), has_damage, is_lossless=source == "FFV1", traits={source})
     kinds = {"one video": job.one_video, "batch": job.batch, "labels": job.labels}
-    kinds[job.pick(["one video", "one video", "batch", *["labels"] * (not job.has_damage)])]()
+    if source == "numbered pictures":
+        job.pictures()
+    else:
+        kinds[job.pick(["one video", "one video", "batch", *["labels"] * (not has_damage)])]()
     return job.finish()
 
 
@@ -436,6 +478,38 @@ def complete_analysis(written: Path, index: int, analysis: Path) -> None:
     if len({one.track is None for frame in labels.find(video) for one in frame}) == 2:
         add_tracks(labels, video)
         sio.save_analysis_h5(labels, str(analysis), video=video)
+
+
+def name_pictures(written: Path, paths: list[str]) -> None:
+    """Makes sleap-nn's results refer to the user's pictures instead of their tidy copies."""
+    names = [os.path.abspath(path) for path in paths]
+    labels = sio.load_slp(str(written), open_videos=False)
+    labels.video.replace_filename(names, open=False)
+    labels.save(str(written), embed=False, verbose=False)
+    if (analysis := written.with_suffix(".analysis.h5")).exists():
+        with h5py.File(analysis, "a") as file:
+            del file["video_path"]
+            file["video_path"] = names
+
+
+def remove_padding(analysis: Path, times: dict[str, list[float]]) -> bool:
+    """Ends an analysis file with the last frame of its video. Returns whether it was longer."""
+    with h5py.File(analysis, "a") as file:
+        video = file["video_path"].asstr()[()]
+        length = len(times[os.path.relpath(video)]) if isinstance(video, str) else None
+        if length is None or len(file["track_occupancy"]) <= length:
+            return False
+        for name in (
+            "tracks",
+            "point_scores",
+            "instance_scores",
+            "tracking_scores",
+            "track_occupancy",
+        ):
+            old = file.pop(name)
+            file[name] = old[:length] if name == "track_occupancy" else old[..., :length]
+            file[name].attrs.update(old.attrs)
+    return True
 
 
 def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Path | None]]:
@@ -492,6 +566,8 @@ def arrange(outputs: list[dict[str, Any]]) -> list[str]:
         else:
             target.parent.mkdir(parents=True, exist_ok=True)
             written = Path("direct", str(index), "out.slp")
+            if "pictures" in output:
+                name_pictures(written, output["pictures"])
             files = dict(exports_of(written, output))
             is_complete = None not in files.values()
             for ending, file in {**files, ".slp": written}.items():
@@ -505,6 +581,9 @@ def arrange(outputs: list[dict[str, Any]]) -> list[str]:
             differences.add("Missing exports")
             Path(output["warnings"]).write_text("A warning")
     shutil.rmtree("direct")
+    for analysis in Path().rglob("*.analysis*.h5"):
+        if remove_padding(analysis, outputs[0]["times"]):
+            differences.add("Video length")
     return sorted(differences)
 
 

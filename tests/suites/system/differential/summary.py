@@ -21,8 +21,9 @@ import sleap_io as sio
 import torch
 from omegaconf import OmegaConf
 from projects import identify
+from recordings import NO_TIME
 
-INPUTS = re.compile(r"\.(mp4|mov|mkv|avi)$|^labels\.slp$")
+INPUTS = re.compile(r"\.(mp4|mov|mkv|avi|png)$|^labels\.slp$", re.IGNORECASE)
 # The differences "Provenance" and "Worker settings" of the manual, and what no two runs share.
 PROVENANCE = re.compile(r"(provenance|sleap-rtc-(quality|accuracy))\.json$|(^|/)quality\.csv$")
 H5_PROVENANCE = re.compile(r"^(provenance|labels_path|@video_backend_metadata)$")
@@ -80,7 +81,7 @@ def labels_lines(path: Path) -> Iterator[str]:
 def times_of(series: Any) -> Any:
     """NWB lists times, or gives their rate. Matroska rounds them, so compare ticks of 1/60 s."""
     if "timestamps" in series:
-        return series["timestamps"][()]
+        return np.nan_to_num(series["timestamps"][()], nan=NO_TIME)
     start = series["starting_time"]
     return start[()] + np.arange(len(series["data"])) / start.attrs["rate"]
 
