@@ -1,6 +1,8 @@
 /** Numbers a review's candidates as SLEAP does, and removes those that the model was trained on. */
 
 import { dirname, resolve } from "node:path";
+import { z } from "zod";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { count } from "../../text/amount.ts";
 import type { RequestInfo } from "../../results/provenance.ts";
 import { PictureIndex } from "../../sleap/labels/data_set/core/picture_index.ts";
@@ -21,6 +23,8 @@ import {
   trainingLabels,
 } from "./prediction_origin.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
+
+const entrySchema = z.object({ backend: z.object({ shape: z.tuple([z.int()], z.unknown()) }) });
 
 /** A predictions file, with the quality of each of its videos. */
 export interface ReviewedFile extends ReviewSource {
@@ -57,7 +61,11 @@ export async function reviewableFrames(
         {};
       if (numberOf !== undefined) uneven.renumbered.push(video.path);
       else if (translation !== undefined) uneven.unchecked.push(video.path);
-      if (isCounted && !timeline && figures && figures.framesRead < figures.framesExpected) {
+      const claimed = request?.options["frames"] === undefined
+        ? claimedFrames(video.entry)
+        : undefined;
+      const expected = Math.max(claimed ?? 0, figures?.framesExpected ?? 0);
+      if (isCounted && !timeline && figures && figures.framesRead < expected) {
         uneven.unchecked.push(video.path);
       }
       const damaged = flags.flatMap(({ kind, ranges }) => kind === "truncated" ? ranges : []);
@@ -92,6 +100,12 @@ export async function reviewableFrames(
       return picture === undefined || known.matches(picture).length === 0;
     })
   );
+}
+
+/** Returns the length in a video's header, which may also count dropped frames. */
+function claimedFrames(entry: string): number | undefined {
+  const decoded = decodeJson(entry, entrySchema);
+  return decoded.ok ? decoded.value.backend.shape[0] : undefined;
 }
 
 async function readLabelled({ paths, unreadable }: TrainingLabels, warnings: string[]) {

@@ -36,6 +36,7 @@ import { filesToExport } from "../../../lib/planning/export_files.ts";
 import { exportStems } from "../../../lib/planning/result_stems.ts";
 import { studyOf } from "../../../lib/planning/study.ts";
 import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
+import type { PathMap } from "../../../lib/protocol/job/mount.ts";
 import { EXPORT_REVISION } from "../../../lib/sleap/runner/prediction_export.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { measured } from "../../sleap/quality/sample_measures.ts";
@@ -128,7 +129,7 @@ export function savePoses(path: string, poses: Poses): string {
     }),
     frames * parts.length,
   );
-  texts("videos_json", [{ backend: { filename } }]);
+  texts("videos_json", [{ backend: { filename, fps: 30 } }]);
   texts("tracks_json", [[0, `${video} female`], [0, `${video} male`]]);
   const metadata = file.create_group("metadata");
   metadata.create_attribute("format_id", 1.2, [], "<d");
@@ -350,8 +351,9 @@ export class Laptop {
     study: string,
     options: ExportOptions = {},
     afterJob: () => unknown = () => {},
-  ): Promise<ExportReport & { sent: string[] }> {
+  ): Promise<ExportReport & { sent: string[]; maps: PathMap[] }> {
     const sent: string[] = [];
+    const maps: PathMap[] = [];
     const report = await exportStudy({ ...options, study }, {
       show() {},
       jobsFolder: this.#home,
@@ -359,8 +361,9 @@ export class Laptop {
       signal: new AbortController().signal,
       tell: (note) => void this.notes.push(note),
       ignoredFlags: () => Promise.resolve([]),
-      run: async ({ files, subfolders, output, formats }) => {
+      run: async ({ files, subfolders, output, formats, ...job }) => {
         if (!this.hasRoom) throw new Error("Not in a room");
+        maps.push(...job.maps);
         const stems = exportStems(files, output, subfolders);
         for (const [at, file] of files.entries()) {
           const results = formats.map((ending) => exported(posesIn(file), { ending }));
@@ -375,7 +378,7 @@ export class Laptop {
         return [];
       },
     });
-    return { ...report, sent };
+    return { ...report, sent, maps };
   }
 
   async partialWarnings(folder: string): Promise<string[]> {

@@ -12,7 +12,7 @@ import {
   symlinkSync,
   utimesSync,
 } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parse } from "csv-parse/sync";
 import { Dataset, File } from "h5wasm/node";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
@@ -109,7 +109,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       source_file: FIRST,
       video_file: "day1/cage1.mp4",
       model: "model0",
-      fps: "",
+      fps: "30",
       flags: "",
       warnings: "",
       flag_state: "measured",
@@ -629,7 +629,8 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     const lastRow = () =>
       Deno.readTextFileSync(at("tables-combined.csv")).trim().split("\n").at(-1) ?? "";
     renameSync(at("../usb"), at("../unplugged"));
-    await run({ combined: true, formats: ["nwb"] });
+    const { warnings } = await run({ combined: true, formats: ["nwb"] });
+    match(warnings.join("\n"), /time_s is empty for day2.cage1, because the video is not here/);
     match(lastRow(), /^"day2.cage1",,/);
     renameSync(at("../unplugged"), at("../usb"));
     deepEqual((await run()).written, [at("tables/day2/cage1.nwb")]);
@@ -639,6 +640,14 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     rmSync(at("tables-combined.csv"));
     await run({ combined: true });
     deepEqual([lastRow(), index().at(-1)?.["times"]], [timed, "video"]);
+  },
+  async "a worker's export is told where a video is now"({ laptop, at }) {
+    renameSync(at("day1/cage1.mp4"), at("day1/drug.mp4"));
+    const { maps } = await laptop.tables(at("."), { formats: ["nwb"] });
+    deepEqual(
+      maps.map(({ from, to }) => [resolve(from), to]),
+      [[at("day1/cage1.mp4"), at("day1/drug.mp4")]],
+    );
   },
   async "an animal and its arena each get a table"({ laptop, at, run, track, tables }) {
     await run();

@@ -30,6 +30,7 @@ import h5py
 import imageio.v2 as imageio
 import numpy as np
 import sleap_io as sio
+from projects import store_paths
 from sleap_io.io import nwb_predictions
 
 SIZE = 64
@@ -483,9 +484,7 @@ def complete_analysis(written: Path, index: int, analysis: Path) -> None:
 def name_pictures(written: Path, paths: list[str]) -> None:
     """Makes sleap-nn's results refer to the user's pictures instead of their tidy copies."""
     names = [os.path.abspath(path) for path in paths]
-    labels = sio.load_slp(str(written), open_videos=False)
-    labels.video.replace_filename(names, open=False)
-    labels.save(str(written), embed=False, verbose=False)
+    store_paths(written, [names])
     if (analysis := written.with_suffix(".analysis.h5")).exists():
         with h5py.File(analysis, "a") as file:
             del file["video_path"]

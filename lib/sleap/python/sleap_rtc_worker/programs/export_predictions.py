@@ -166,9 +166,9 @@ def missing_times(video: Any, frames: list[int]) -> tuple[Floats, str]:
     """Returns NaN for each frame, and the end of a sentence that says why."""
     length, *_ = video.backend_metadata.get("shape") or [0]
     reason = (
-        "the job did not get the video. Export the predictions again while it is in place"
-        if video.backend is None
-        else "the video records none"
+        "the video records none"
+        if video.exists()
+        else "the job did not get the video. Export the predictions again while it is in place"
     )
     return np.full(max(max(frames) + 1, length), np.nan), f"are not known (NaN), because {reason}"
 
