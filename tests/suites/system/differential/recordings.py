@@ -511,14 +511,18 @@ def remove_padding(analysis: Path, times: dict[str, list[float]]) -> bool:
     return True
 
 
+def stem_of(video: Any) -> str:
+    return Path(video.filename[0] if isinstance(video.filename, list) else video.filename).stem
+
+
 def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Path | None]]:
     """Yields how each export's name ends, and its file if there is something to export."""
     formats = output["exports"]
     labels = sio.load_slp(str(written), open_videos=False)
     shown = [video for video in labels.videos if labels.find(video)]
-    stems = [Path(video.filename).stem for video in shown]
+    stems = [stem_of(video) for video in shown]
     for index, video in enumerate(labels.videos):
-        stem = Path(video.filename).stem
+        stem = stem_of(video)
         part = f".{index:03}_{stem}" if len(labels.videos) > 1 else ""
         if "h5" in formats:
             own = "" if len(shown) == 1 else f".{stem}" + f"_{index}" * (stems.count(stem) > 1)

@@ -115,7 +115,7 @@ def counted_times(exact: ExactVideo) -> "Floats | None":
     exact.limit(LAST_FRAME)
     if exact.packets.container not in TIMED_CONTAINERS:
         return None
-    times = np.array([exact.time_of(frame) for frame in range(exact.stop)], dtype=float)
+    times: Floats = np.array([exact.time_of(frame) for frame in range(exact.stop)], dtype=float)
     # In AVI a frame has the time of a later packet, so the last few have none.
     count = max(len(np.trim_zeros(times, "b")), len(times) - DELAYED_MAX, 1)
     times = (times - times[0]) / 1000
