@@ -118,7 +118,7 @@ def counted_times(exact: ExactVideo) -> "Floats | None":
     times: Floats = np.array([exact.time_of(frame) for frame in range(exact.stop)], dtype=float)
     # In AVI a frame has the time of a later packet, so the last few have none.
     count = max(len(np.trim_zeros(times, "b")), len(times) - DELAYED_MAX, 1)
-    times = (times - times[0]) / 1000
+    times[:] = (times - times[0]) / 1000
     steps = np.diff(times[:count])
     if not ((steps >= 0).all() and (len(times) == 1 or steps.any())):
         return None
