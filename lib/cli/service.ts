@@ -69,7 +69,7 @@ const command = defineCommand({
     "sleap-rtc service install up",
     "sleap-rtc service install worker --gpu 0 --mount lab=/mnt/lab",
     "sudo sleap-rtc service install signal --port 9000",
-    "sleap-rtc service install dashboard --invite-file screen.invite",
+    "sleap-rtc service install dashboard --port 8800",
     "sleap-rtc service install worker --print",
     "sleap-rtc service install track recordings --model run",
     "sleap-rtc service uninstall worker",

@@ -24,8 +24,6 @@ export interface PeerIdentity {
   readonly publicKey: PublicKey;
   /** The installation folder that holds the key; absent for a temporary identity. */
   readonly home?: string;
-  /** The computer's identity, if this is a second key on it. Both then use one place of an invite. */
-  readonly sponsor?: Pick<PeerIdentity, "publicKey" | "sign">;
   /** Returns the Ed25519 signature of `bytes`, in base64url without padding. */
   sign(bytes: Uint8Array): string;
   /**

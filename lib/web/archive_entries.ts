@@ -45,9 +45,6 @@ interface ArchivedTask {
   readonly top: string | undefined;
 }
 
-const SHARED_NOTE = "The study's index and combined table, and any videos of other people: " +
-  "a shared dashboard does not offer them";
-
 /** Yields the entries of a job's ZIP. With several tasks, each has a folder. */
 export async function* archiveEntries(
   shown: ShownJob,
@@ -101,7 +98,7 @@ export async function* archiveEntries(
 /** The index and the combined table describe all tables, so they are right only beside all of them. */
 async function* studyEntries(
   id: JobId,
-  { home, untabled, summaries, isShared }: ExportedStudy,
+  { home, untabled, summaries }: ExportedStudy,
   hasAllTables: boolean,
 ): AsyncGenerator<ArchiveEntry, void> {
   for (const video of untabled) yield { type: "stale", line: `${video}: has no current table` };
@@ -111,7 +108,6 @@ async function* studyEntries(
       ? { type: "file", path: name, id, file: { name, local, warning: "" } }
       : { type: "stale", line: `${name}: does not match the study's current results` };
   }
-  if (isShared) yield { type: "missing", line: SHARED_NOTE };
 }
 
 function archivedTasks(

@@ -38,15 +38,8 @@ import type { ShownStudy } from "./shown_study.ts";
 
 /** What the readers of a dashboard may do. */
 export interface RouteOptions {
-  /** Whether they may stop, cancel and rerun jobs, and download them to this computer. */
+  /** Whether they may stop, cancel and rerun jobs, and download their results. */
   readonly mayAct: boolean;
-  /** Whether they may download results to their browser. */
-  readonly maySave: boolean;
-  /**
-   * The room under this computer's own key, if the dashboard has another. It supplies only the videos
-   * and downloads of jobs to which the dashboard has full access.
-   */
-  readonly computer?: Room;
 }
 
 /** The job pages of one dashboard. */
@@ -68,9 +61,9 @@ export class JobRoutes implements AsyncDisposable {
     this.#feed = feed;
     this.#options = options;
     this.#remote = new RemoteJobs(room);
-    this.#jobs = new JobSource(room, options.computer);
+    this.#jobs = new JobSource(room);
     this.#results = new ResultCache(this.#jobs, this.#remote);
-    this.#quality = new QualityTables(room, this.#jobs, options.computer);
+    this.#quality = new QualityTables(room, this.#jobs);
     const sources = { jobs: this.#jobs, remote: this.#remote };
     this.#logs = new LogTails(this.#jobs.log);
     this.#app.get("/api/models", async (c) => c.json(await this.#models()));
@@ -190,11 +183,9 @@ export class JobRoutes implements AsyncDisposable {
     return pageDetailOf(found, {
       room: await this.#feed.current(),
       description: found.description,
-      inputDescription: found.inputDescription,
       downloads,
       mayReadAllLogs: found.mayReadAllLogs,
       mayAct: this.#options.mayAct,
-      maySave: this.#options.maySave,
       nowMs: Date.now(),
     });
   }

@@ -2,7 +2,6 @@
 
 import type { Room } from "../api/room.ts";
 import type { StudyStep } from "../client/study/study_jobs.ts";
-import { batchFolderName } from "../client/view/job_names.ts";
 import type { JobView } from "../client/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
 import { kindTraits } from "../protocol/job/job_kind.ts";
@@ -17,8 +16,6 @@ import { type ShownJob, shownJob } from "./shown_job.ts";
 export interface FoundJob extends ShownJob {
   /** The description that it was submitted with, if that was on this computer. */
   readonly description: unknown;
-  /** The same, or else the computer's own for a job to which the dashboard has full access. */
-  readonly inputDescription: unknown;
   /** Whether the dashboard may show other people's logs. */
   readonly mayReadAllLogs: boolean;
 }
@@ -26,16 +23,11 @@ export interface FoundJob extends ShownJob {
 /** The jobs of one room. */
 export class JobSource {
   readonly #room: Room;
-  readonly #computer: Room;
   /** Has every listed prediction, so that only a new one causes a read. */
   readonly #steps = new Map<JobId, StudyStep | undefined>();
-  /** The folder of each batch, if only the computer's own submission has its videos' paths. */
-  readonly #folderNames = new Map<JobId, string | undefined>();
 
-  /** @param computer Has this computer's downloads and submissions, if `room` has its own records. */
-  constructor(room: Room, computer = room) {
+  constructor(room: Room) {
     this.#room = room;
-    this.#computer = computer;
   }
 
   /**
@@ -49,7 +41,7 @@ export class JobSource {
     const shown = new WeakMap<JobView, ShownJob>();
     for await (const jobs of this.#room.watch({}, (note) => log.write("info", note))) {
       await this.#readBatches(jobs);
-      yield (await this.#computer.withFlags(jobs, 0)).map((job) => {
+      yield (await this.#room.withFlags(jobs, 0)).map((job) => {
         return shown.getOrInsertComputed(job, () => this.#shown(job));
       });
     }
@@ -59,16 +51,13 @@ export class JobSource {
   async find(id: JobId): Promise<FoundJob | undefined> {
     const job = this.#room.jobWithId(id);
     const watched = await job.watchedView();
-    const [view] = await this.#computer.withFlags(watched ? [watched] : [], 0);
+    const [view] = await this.#room.withFlags(watched ? [watched] : [], 0);
     if (view === undefined) return undefined;
     await this.#readBatches([view]);
     const submission = await job.submission();
-    const original = submission ??
-      (view.isOurs ? await this.#computer.jobWithId(id).submission() : undefined);
     return {
       ...this.#shown(view),
       description: submission?.description,
-      inputDescription: original?.description,
       mayReadAllLogs: !this.#room.options.listsAsMember &&
         (await this.#room.enter()).membership.pass === undefined,
     };
@@ -92,31 +81,30 @@ export class JobSource {
 
   /** Returns a text that changes with each download of a task's results. Empty before the first. */
   async downloadMark(id: JobId): Promise<string> {
-    return (await this.#computer.jobWithId(id).lastDownload())?.key ?? "";
+    return (await this.#room.jobWithId(id).lastDownload())?.key ?? "";
   }
 
   /** Returns a task's results on this computer. */
   async downloaded(id: JobId): Promise<ResultFiles | undefined> {
-    return await (await this.#computer.jobWithId(id).lastDownload())?.files();
+    return await (await this.#room.jobWithId(id).lastDownload())?.files();
   }
 
   /** Returns the state of a downloaded prediction's files. */
   async proofreading(id: JobId): Promise<Proofreading | undefined> {
-    const job = this.#computer.jobWithId(id);
-    const view = await this.#room.jobWithId(id).watchedView();
+    const job = this.#room.jobWithId(id);
+    const view = await job.watchedView();
     if (!kindTraits(view?.kind).predicts) return undefined;
     return (await job.quality())[0]?.proofreading;
   }
 
   /** Returns the files that a task was submitted with, if that was on this computer. */
   async submitted(id: JobId): Promise<SubmittedFiles | undefined> {
-    const submission = await this.#computer.jobWithId(id).submission();
+    const submission = await this.#room.jobWithId(id).submission();
     return submission?.tasks.find((task) => task.id === id);
   }
 
   #shown(job: JobView): ShownJob {
-    const title = this.#folderNames.get(job.jobId);
-    return { ...shownJob(title ? { ...job, title } : job), step: this.#steps.get(job.jobId) };
+    return { ...shownJob(job), step: this.#steps.get(job.jobId) };
   }
 
   async #readBatches(jobs: readonly JobView[]): Promise<void> {
@@ -124,16 +112,8 @@ export class JobSource {
       isOurs && kindTraits(kind).predicts && !this.#steps.has(jobId)
     );
     if (unknown.length === 0) return;
-    const steps = await this.#computer.studySteps();
-    for (const { jobId, title } of unknown) {
-      // A batch that was given a name has no title.
-      if (this.#computer !== this.#room && steps.has(jobId) && title !== undefined) {
-        const { tasks = [] } = await this.#computer.jobWithId(jobId).submission() ?? {};
-        const paths = tasks.map((task) => task.package);
-        this.#folderNames.set(jobId, batchFolderName(paths, tasks[0]?.subfolder));
-      }
-      this.#steps.set(jobId, steps.get(parentJobId(jobId)));
-    }
+    const steps = await this.#room.studySteps();
+    for (const { jobId } of unknown) this.#steps.set(jobId, steps.get(parentJobId(jobId)));
   }
 
   async *#lines(...[id, options]: Parameters<LogSource>): AsyncGenerator<string, void> {

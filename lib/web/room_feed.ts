@@ -29,10 +29,9 @@ export class RoomFeed {
   #titles = taskTitles([]);
   #snapshot: ShownRoom | undefined;
 
-  /** @param computer Has this computer's downloads and submissions, if `room` has its own records. */
-  constructor(room: Room, computer?: Room) {
+  constructor(room: Room) {
     this.#room = room;
-    this.#source = new JobSource(room, computer);
+    this.#source = new JobSource(room);
   }
 
   /**

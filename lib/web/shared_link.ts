@@ -11,7 +11,7 @@ import { newPageToken } from "./page_token.ts";
 
 /** The files of one room's shared dashboard. */
 export class SharedLink {
-  /** Also holds the dashboard's own key and job records. */
+  /** Also holds the dashboard's own records of published models. */
   readonly folder: string;
 
   /** @param home The installation's folder. */

@@ -81,19 +81,15 @@ class Study {
     return join(this.home, `${video}.predictions.slp`);
   }
 
-  /** @param sharedBy For a shared dashboard, the videos that its person has tracked. */
-  async open(sharedBy?: readonly string[]) {
+  async open() {
     const own = [...this.tasks].filter(([video]) => video.startsWith("wk1/"));
     await using state = new StudyState(this.laptop.store.predictions);
     const rows = await state.addTo(assessQuality(own.map(([video, taskId]) => (
       { ...measured(`${video}.mp4`), taskId, predictions: this.predictions(video) }
     ))));
     const job = doneJob(newJobId(), "wk1");
-    const ours = [...this.tasks].filter(([video]) => sharedBy?.includes(video) ?? true);
-    const study = shownStudy(rows, await readWholeStudy(job.jobId, rows, this.laptop.store), {
-      pages: new Map(ours.map(([, id]) => [id, id])),
-      isShared: sharedBy !== undefined,
-    });
+    const pages = new Map(this.tasks.values().map((id) => [id, id]));
+    const study = shownStudy(rows, await readWholeStudy(job.jobId, rows, this.laptop.store), pages);
     const shown = { job, tasks: own.map(([video, id]) => doneJob(id, `${video}.mp4`)) };
     const zip = await unzip(await (await archiveDownload(shown, study, NO_WORKER)).bytes());
     return {
@@ -204,23 +200,6 @@ Deno.test("a study's ZIP has no file that it reaches through a link", () =>
     const { zip } = await mice.open();
     deepEqual([...zip.keys()].filter((name) => name.startsWith("wk2")), []);
     match(zip.get("not-included.txt") ?? "", /^wk2\/c.mp4: /);
-  }));
-
-Deno.test("a shared dashboard is the same with and without other people's videos", () =>
-  withFolder(async (folder) => {
-    const mice = await Study.in(folder);
-    const ann = [...mice.tasks.keys()];
-    const alone = await mice.open(ann);
-    deepEqual(alone.tables, tablesOf("wk1/a", "wk1/b", "wk2/c"));
-    match(alone.zip.get("not-included.txt") ?? "", /shared dashboard/);
-
-    for (const video of ["bob/exported", "bob/lost"]) await mice.track(video);
-    await mice.laptop.tables(mice.home);
-    await Deno.remove(mice.predictions("bob/lost"));
-    await mice.track("bob/later");
-    const { zip, study } = await mice.open(ann);
-    deepEqual([zip, study.rows], [alone.zip, alone.study.rows]);
-    equal((await mice.open()).videos.length, 6);
   }));
 
 Deno.test("a job without any available result has no ZIP, and its page says why", async () => {

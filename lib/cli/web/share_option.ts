@@ -15,7 +15,7 @@ import { toggle } from "../terminal/toggle.ts";
 export const SHARED_PORT = 8_800;
 
 export const shareOptions = object("Shared dashboard", {
-  share: toggle("--share", message`Serve a read-only page to other devices, at a lasting link`),
+  share: toggle("--share", message`Show other devices what every member sees, at a lasting link`),
   host: optional(option("--host", string({ metavar: "ADDRESS" }), {
     description: message`Address that --share listens on (default: all)`,
   })),

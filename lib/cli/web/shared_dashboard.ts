@@ -8,7 +8,6 @@ import { UsageError } from "../../base/usage_error.ts";
 import { lanAddresses } from "../../net/room/lan_address.ts";
 import { jsonText } from "../../text/terminal_text.ts";
 import { installationFolder, loadConfig, roomAccessOf } from "../../settings/config.ts";
-import { loadIdentity } from "../../settings/credentials.ts";
 import { loadPageFiles } from "../../web/page_files.ts";
 import { PageServer } from "../../web/page_server.ts";
 import { SharedLink } from "../../web/shared_link.ts";
@@ -33,20 +32,14 @@ export async function shareDashboard(flags: TopWebFlags & ShareFlags, io: Io): P
   const origin = publicOrigin(flags) ??
     `${tls ? "https" : "http"}://${reachableName(host)}:${port}`;
   const listening = await listeningHost(host, origin, (sentence) => io.err(`Warning: ${sentence}`));
-  return await withRoom({ ...flags, keepsRights: true }, io, async (computer) => {
-    const { options } = computer;
+  return await withRoom({ ...flags, keepsRights: true }, io, async ({ options }) => {
     const link = new SharedLink(installationFolder(io.env), options.room.roomId);
     const sharing = { hostname: listening, tls, token: () => link.token() };
     await using server = new PageServer(await loadPageFiles(), port, sharing);
     await link.publish(origin);
-    // A computer's key opens every job that it has submitted, under any invite. With a key and
-    // records of its own, the dashboard gets from workers only what its invite may see.
+    // A folder of its own keeps this computer's jobs and models off the page.
     await using room = new Room({
       ...options,
-      identity: {
-        ...await loadIdentity(link.folder),
-        sponsor: options.identity,
-      },
       jobsFolder: jobsFolderIn(link.folder),
       listsAsMember: true,
     });
@@ -54,9 +47,8 @@ export async function shareDashboard(flags: TopWebFlags & ShareFlags, io: Io): P
     else if (io.isTerminal) io.out(`Anyone with this link can view the dashboard:\n${link.url()}`);
     // A service's log is no place for the token.
     else io.out(`Serving ${origin}. To get its link, run: sleap-rtc dashboard --link`);
-    const routes = { mayAct: false, maySave: !flags.readOnly, computer };
     const ready = () => io.reportService?.({ phase: { type: "ready" } });
-    return await runDashboard(server, room, routes, ready);
+    return await runDashboard(server, room, { mayAct: false }, ready);
   });
 }
 

@@ -39,8 +39,7 @@ export async function serveTop(flags: TopWebFlags, io: Io): Promise<number> {
     await using server = new PageServer(await loadPageFiles(), flags.port ?? 0);
     if (flags.json) io.out(jsonText({ event: "ready", url: server.url } satisfies DashboardJson));
     else announce(server, io);
-    const isWritable = !flags.readOnly;
-    return await runDashboard(server, room, { mayAct: isWritable, maySave: isWritable });
+    return await runDashboard(server, room, { mayAct: !flags.readOnly });
   }, settings);
 }
 
@@ -56,7 +55,7 @@ export async function runDashboard(
   // arrives.
   await dropPermissions();
   await logPermissions(log);
-  const feed = new RoomFeed(room, routeOptions.computer);
+  const feed = new RoomFeed(room);
   await using routes = new JobRoutes(room, feed, routeOptions);
   server.serveApi((request) => routes.answer(request));
   let isFirst = true;

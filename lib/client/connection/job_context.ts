@@ -13,9 +13,8 @@ export interface RoomOptions extends LinkedOptions {
   /** The folder of the {@linkcode LocalStore}. */
   readonly jobsFolder: string;
   /**
-   * Lists jobs as an ordinary member sees them: other people's jobs appear without their details. A
-   * shared dashboard sets this. Otherwise, on a computer that has the owner key, everyone with its
-   * link would see what only the room's owner may.
+   * Lists only what every member sees of a job, whichever key and invite have joined the room. No job
+   * counts as this person's. A shared dashboard sets this.
    */
   readonly listsAsMember?: boolean;
 }

@@ -7,7 +7,9 @@ import { settledJobs } from "../../keeper/settled_jobs.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { jobAccess } from "../../protocol/member/job_access.ts";
+import type { JobParty } from "../../protocol/member/job_access.ts";
+import { EVERYONE } from "../../protocol/member/person.ts";
+import { peerIdSchema } from "../../protocol/name/name.ts";
 import { decodeNames } from "../../text/name_encoding.ts";
 import { seatsOf } from "../../protocol/worker/pool.ts";
 import { followedRuns, isAdoptedTask } from "./unkept_job.ts";
@@ -22,6 +24,8 @@ import { subscribeToJobs } from "./job_tasks.ts";
 
 /** By how much a search widens among the settled jobs. Lower: more rounds; higher: more needless reads. */
 const SEARCH_GROWTH = 8;
+/** A member to whom no job belongs: its invite is shared, and its ID is bound to no key. */
+const ONLOOKER: JobParty = { client_id: peerIdSchema.parse("onlooker"), pass: { name: EVERYONE } };
 
 /** Which jobs to list. All conditions must hold. */
 export interface JobFilter {
@@ -113,14 +117,15 @@ export function workersStamp({ list, scheduler }: LocalKeeper): string {
  * @param skipped Settled jobs that it does not need.
  * @throws {Failure} If the room is unreachable.
  */
-export function subscribeToListed(
+export async function subscribeToListed(
   context: JobContext,
   { job }: JobQuery,
   skipped: ReadonlySet<JobId> = new Set(),
 ): Promise<void> {
-  return job === undefined
-    ? context.keeper.subscribe("all", { skipped })
-    : subscribeToJobs([job], context);
+  // A record is private, whereas every member has the room's view.
+  if (context.options.listsAsMember) await context.keeper.look();
+  else if (job === undefined) await context.keeper.subscribe("all", { skipped });
+  else await subscribeToJobs([job], context);
 }
 
 /**
@@ -163,16 +168,15 @@ export async function subscribedJobs(
       saved && heard.done !== "whole" ? [[id, saved.files.map(({ path }) => path)]] : []
     ),
   );
-  const self = { client_id: keeper.session.peerId, pass: keeper.session.membership.pass };
+  const { peerId, membership: { pass } } = keeper.session;
+  const self = options.listsAsMember ? ONLOOKER : { client_id: peerId, pass };
   const tasks = keeper.jobIds.filter(isWanted).flatMap((id) => keeper.tasksOf(id))
-    .filter((task) => !isAdoptedTask(task))
-    .filter(({ info }) => !options.listsAsMember || jobAccess(info.owner, self) === "full");
+    .filter((task) => !options.listsAsMember && !isAdoptedTask(task));
   return jobViews({
     list: keeper.list,
     self,
     tasks,
     submissions: await store.submissions(unread, (id) => readable.has(id)),
-    // The record of a followed run does not say whose job it was.
     followed: options.listsAsMember ? [] : followedRuns(followed, options.room.roomId, keeper.list),
     runId: (id, run) => keeper.store.runId(id, run),
     nextStep: (task) => keeper.scheduler.nextStep(task),

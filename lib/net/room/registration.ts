@@ -43,7 +43,6 @@ export class SignedRegistration {
   answer(nonce: string, resumes = false): ToServer {
     const { roomId: room_id, peerId: peer_id, role, incarnation, identity } = this.#registrant;
     const claim = registrationBytes({ nonce, room_id, peer_id, role, incarnation });
-    const { sponsor } = identity;
     return {
       type: "register",
       room_id,
@@ -54,8 +53,6 @@ export class SignedRegistration {
       version: SOFTWARE_VERSION,
       public_key: identity.publicKey,
       signature: identity.sign(claim),
-      ...(sponsor &&
-        { sponsor: { public_key: sponsor.publicKey, signature: sponsor.sign(claim) } }),
       member_key: this.#memberKey.publicKey,
       member_signature: this.#memberKey.sign(claim),
       room_key: this.#registrant.pinnedKey?.(),

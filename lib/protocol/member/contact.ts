@@ -26,7 +26,7 @@ const contactSchema = z.object({
   hosts: namesSchema,
   /** Set once it has used the owner key. */
   is_owner: z.literal(true).optional(),
-  /** The computer's key, if this is a second key on it, such as a shared dashboard's. */
+  /** The computer's key, if this is a second key on it, as the shared dashboard of 0.8.0 has. */
   sponsor: publicKeySchema.optional(),
 });
 export type Contact = z.infer<typeof contactSchema>;

@@ -7,9 +7,11 @@ import { FOR_EVERYONE, RoomOwner } from "../../../lib/remote/room/room_owner.ts"
 import { Session } from "../../../lib/remote/room/session.ts";
 import { fetchMembers } from "../../../lib/net/room/member_api.ts";
 import type { Invite } from "../../../lib/protocol/signal/invite.ts";
+import { registrationBytes } from "../../../lib/protocol/signal/registration.ts";
 import type { RoomAccess } from "../../../lib/settings/config.ts";
 import { type PeerIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { Process } from "../../net/room/worker_process.ts";
+import { eventually, LabSocket, PeerKey, registration } from "../../signaling/lab_peer.ts";
 import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
@@ -75,25 +77,33 @@ test("an invite admits only its number of machines, and readmits known ones", as
 });
 
 test("a computer's second key shares its place, its rotation and its removal", async ({ owner }) => {
-  const room = accessBy(await owner.invite(ANN));
-  const enter = (identity: PeerIdentity) =>
-    Session.open({ room, identity, log: SILENT_LOG, signal: SIGNAL });
-  const computer = temporaryIdentity();
-  const stranger = temporaryIdentity();
-  const dashboard = { ...temporaryIdentity(), sponsor: computer };
-  await (await enter(computer)).close();
-  await rejects(enter({ ...dashboard, sponsor: stranger }), /limit of computers/);
-  const forged = { publicKey: computer.publicKey, sign: stranger.sign };
-  await rejects(enter({ ...dashboard, sponsor: forged }), /not signed/);
-  const session = await enter(dashboard);
-  try {
-    equal((await owner.rotate()).staying, 1);
-  } finally {
-    await session.close();
-  }
-  await (await enter(dashboard)).close();
+  const invite = await owner.invite(ANN);
+  /** Registers as a shared dashboard of 0.8.0 does, and returns the server's answer. */
+  const enter = async (key: PeerKey, sponsor?: PeerKey, signer = sponsor) => {
+    const socket = new LabSocket(invite.server);
+    const { nonce } = await socket.next("challenge");
+    const { room_id } = invite;
+    const claim = { nonce, room_id, peer_id: key.peerId, role: "client", incarnation: 1 } as const;
+    const signature = signer?.sign(registrationBytes(claim));
+    socket.say({
+      ...registration(key, invite, nonce, claim),
+      ...(sponsor && { sponsor: { public_key: sponsor.publicKey, signature } }),
+    });
+    const answer = await eventually("an answer", () => socket.heard[0]);
+    await socket.close();
+    return JSON.stringify(answer);
+  };
+  const computer = new PeerKey("laptop");
+  const stranger = new PeerKey("stranger");
+  const dashboard = new PeerKey("dashboard");
+  match(await enter(computer), /registered_auth/);
+  match(await enter(dashboard, stranger), /limit of computers/);
+  match(await enter(dashboard, computer, stranger), /not signed/);
+  match(await enter(dashboard, computer), /registered_auth/);
+  equal((await owner.rotate()).staying, 1);
+  match(await enter(dashboard, computer), /registered_auth/);
   await owner.revokeMembers(["ann"]);
-  await rejects(enter(dashboard), /was revoked/);
+  match(await enter(dashboard, computer), /was revoked/);
 });
 
 test("a user invite cannot start a worker, and the attempt does not count as a use", async (scene) => {

@@ -28,19 +28,21 @@ Deno.test("e2e: only its owner sees a name that comes from a file", () =>
     const started = await track.line(({ event }) => event === "started", "its start", HANG_MS);
     const id = String(started["job_id"]);
 
-    const shared = await startDashboard(stage, [
-      "--share",
-      "--host",
-      "127.0.0.1",
-      "--port",
-      String(sparePort()),
-    ]);
-    const page = await eventually("the job's page", async () => {
-      const text = await (await shared.request(id)).text();
-      return text.includes("running") ? text : undefined;
-    }, HANG_MS);
-    doesNotMatch(page, /patient/);
-    equal(await shared.status("GET", `${id}/log`), 403);
+    // Each computer shares its first dashboard after a rotation, which admits no new key.
+    await output({}, "room", "rotate");
+    const share = (env: Record<string, string>) =>
+      startDashboard(stage, ["--share", "--host", "127.0.0.1", "--port", String(sparePort())], env);
+    const dashboards = await Promise.all([share({}), share(ann)]);
+    for (const shared of dashboards) {
+      const page = await eventually("the job's page", async () => {
+        const text = await (await shared.request(id)).text();
+        return text.includes("running") ? text : undefined;
+      }, HANG_MS);
+      doesNotMatch(page, /patient/);
+      for (const route of ["log", "archive", "quality", "previews"]) {
+        equal(await shared.status("GET", `${id}/${route}`), 403, route);
+      }
+    }
     for (const args of [["jobs", "--json"], ["top", "--once"], ["history", "--json"]]) {
       const [own, foreign] = await Promise.all([output(ann, ...args), output(bob, ...args)]);
       match(own, /patient/);
@@ -50,7 +52,10 @@ Deno.test("e2e: only its owner sees a name that comes from a file", () =>
 
     await Deno.remove(scene.hold);
     await endsWith(track, 0, HANG_MS);
-    const isGone = async () => await shared.status("GET", id) === 404 || undefined;
-    await eventually("that the finished job has no page", isGone, HANG_MS);
-    await shared.program.end();
+    for (const shared of dashboards) {
+      const isGone = async () => await shared.status("GET", id) === 404 || undefined;
+      await eventually("that the finished job has no page", isGone, HANG_MS);
+      equal(await shared.status("GET", `${id}/video`), 404);
+      await shared.program.end();
+    }
   }));

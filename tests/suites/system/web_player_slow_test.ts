@@ -244,10 +244,7 @@ Deno.test({
       for (const [name, source] of Object.entries(videos)) {
         await Deno.copyFile(fixture(source), join(folder, name));
       }
-      const [ann, screen] = await Promise.all([
-        inviteFor(stage, "ann"),
-        inviteFor(stage, "screen"),
-      ]);
+      const ann = await inviteFor(stage, "ann");
       for (const [seed, name] of ["mon.pkg.slp", "tue.pkg.slp"].entries()) {
         await writeSamplePackage(join(folder, name), { frames: 4, seed, width: 32, height: 32 });
       }
@@ -272,7 +269,7 @@ Deno.test({
         startDashboard(stage, ["--share", "--host", "127.0.0.1", "--port", String(port)], env);
       const [own, remote] = await Promise.all([
         startDashboard(stage, [], ann),
-        share({ ...ann, SLEAP_RTC_HOME: join(folder, "server") }),
+        startDashboard(stage, [], { ...ann, SLEAP_RTC_HOME: join(folder, "server") }),
       ]);
       const publish = ["models", "publish", stage.results, "--as", "shared-v1"];
       await endsWith(lab.start(publish, ann), 0, HANG_MS);
@@ -675,7 +672,7 @@ Deno.test({
         equal(await page.locator("#tasks a").count(), 3);
       });
 
-      await test.step("a shared dashboard elsewhere plays and saves from the worker, and cannot act", async () => {
+      await test.step("a dashboard on another computer plays and saves from the worker", async () => {
         await page.goto(remote.at(batch));
         await browser.sees("Videos", /1 of 2 flagged, 2 not measured.*blank/);
         const { name, bytes } = await save("All results");
@@ -683,8 +680,6 @@ Deno.test({
         equal(name, "day1.zip");
         equal(files.get("not-included.txt"), "broken.mp4: it is failed\n");
         match(files.get("_img src=x onerror=alert(1)_.mp4/predictions.slp") ?? "", /^.HDF/);
-        equal(await page.locator("#state button").count(), 0);
-        equal(await remote.status("POST", `${id}/download`), 405);
         await open("clean.mp4");
         await browser.sees("Predictions", /Frame 0 of 100, 3 animals.*not on the computer/);
         await inspect("skeletons_only");
@@ -692,8 +687,17 @@ Deno.test({
 
       deepEqual(browser.complaints, []);
 
-      await test.step("on the submitter's computer, another invite sees none of its jobs", async () => {
-        const other = await share(screen);
+      await test.step("a seek during the loading of the video shows its own frame", async () => {
+        for (const frame of [70, 29, 41, 99]) {
+          await page.goto("about:blank");
+          await page.goto(own.at(`${batch}t1`));
+          await goTo(frame);
+          await seesFrame(frame);
+        }
+      });
+
+      await test.step("a shared page has none of its person's finished jobs, and cannot act", async () => {
+        const other = await share(ann);
         await page.goto(other.at("/"));
         await browser.sees("Jobs", "No jobs");
         await browser.sees("Models", "shared-v1");
@@ -712,6 +716,7 @@ Deno.test({
         ) {
           equal(await other.status("GET", `${id}${path}`), 404, path);
         }
+        equal(await other.status("POST", `${id}/download`), 405);
         await other.program.end();
       });
 
@@ -725,18 +730,17 @@ Deno.test({
         await open("larva");
         await page.getByRole("button", { name: "Download" }).waitFor();
         deepEqual(await page.locator("#state button").allTextContents(), ["Download"]);
+        await page.goBack();
+        await page.locator("#jobs").getByRole("link", { name: "mice" }).click();
+        await page.locator("#state", { hasText: "Inputmon.pkg.slp, tue.pkg.slp" }).waitFor();
       });
 
-      await test.step("behind a proxy, the shared page has the same names, and outlasts a restart", async () => {
+      await test.step("behind a proxy, the shared page outlasts a restart", async () => {
         const port = sparePort();
         const first = await share(ann, port);
         await using proxy = startReverseProxy(`http://127.0.0.1:${port}`);
         await page.goto(`${proxy.origin}/${new URL(first.at("/")).hash}`);
-        await open("larva");
-        await page.getByRole("heading", { name: "larva" }).waitFor();
-        await page.goBack();
-        await page.locator("#jobs").getByRole("link", { name: "mice" }).click();
-        await page.locator("#state", { hasText: "Inputmon.pkg.slp, tue.pkg.slp" }).waitFor();
+        await browser.sees("Models", "shared-v1");
         await Promise.all([
           page.waitForResponse((answer) => answer.status() === 502 && /events/.test(answer.url())),
           first.program.end(),
@@ -755,20 +759,15 @@ Deno.test({
         const before = new URL(await link("--link"));
         const shared = await share(ann);
         equal(new URL(shared.at("/")).hash, before.hash);
-        // Each seek competes with the loading of the video.
-        for (const frame of [70, 29, 41, 99]) {
-          await page.goto("about:blank");
-          await page.goto(shared.at(`${batch}t1`));
-          await goTo(frame);
-          await seesFrame(frame);
-        }
+        await page.goto(shared.at("/"));
+        await browser.sees("Models", "shared-v1");
         const after = await link("--revoke-link");
         notEqual(new URL(after).hash, before.hash);
         equal(await shared.status("GET", id), 401);
         await page.getByRole("alert").getByText("no longer valid").waitFor();
-        ok(!await page.locator(".stage").isVisible());
+        ok(!await page.locator("#trained").isVisible());
         await page.goto(after);
-        await browser.sees("Jobs", "day1");
+        await browser.sees("Models", "shared-v1");
       });
     }),
 });

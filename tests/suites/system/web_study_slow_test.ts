@@ -1,6 +1,6 @@
 /** Tests the dashboard's page and ZIP for a study of several jobs, in a real browser. */
 
-import { deepEqual, doesNotMatch, equal, fail } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { write } from "../../client/study/study_scene.ts";
@@ -8,7 +8,6 @@ import { fixture } from "../../fixtures/fixture.ts";
 import { measured } from "../../sleap/quality/sample_measures.ts";
 import { unzip } from "../../web/unzip.ts";
 import { CHROMIUM } from "./harness/browser.ts";
-import { sparePort } from "./harness/daemon.ts";
 import { type Dashboard, startDashboard } from "./harness/dashboard.ts";
 import { DrivenBrowser } from "./harness/driven_browser.ts";
 import { poseTrainer } from "./harness/pose_trainer.ts";
@@ -45,11 +44,9 @@ Deno.test({
       const track = (week: string, env: Record<string, string>) =>
         run(["track", `mice/${week}`, "--model", stage.results, "--json"], env);
       for (const week of ["wk1", "wk2"]) await track(week, ann);
-      const [bobsJob = fail("No job ID")] = /job-\w+/.exec((await track("wk3", bob)).stdout) ?? [];
+      await track("wk3", bob);
       await run(["export", "mice", "--combined"], ann);
-      const share = ["--share", "--host", "127.0.0.1", "--port", String(sparePort())];
       const own = await startDashboard(stage, [], ann);
-      const shared = await startDashboard(stage, share, ann);
       const openBatch = async (dashboard: Dashboard) => {
         await page.goto(dashboard.at("/"));
         await page.locator("#jobs").getByRole("link", { name: /wk1/ }).click();
@@ -78,20 +75,6 @@ Deno.test({
         equal(await page.locator("#tasks a").count(), 4);
         await page.getByRole("link", { name: "c.mp4" }).click();
         await browser.sees("Predictions", "Frame 0 of");
-      });
-
-      await test.step("a shared page has both of this person's batches, and nothing of a colleague's", async () => {
-        const id = await openBatch(shared);
-        await browser.sees("Videos", "0 of 4 flagged");
-        await browser.sees("Save to this device", "a shared dashboard does not offer them");
-        const zip = await zipOf(shared, id);
-        deepEqual(tablesIn(zip), [
-          "not-included.txt",
-          ...VIDEOS.slice(0, 4).map((video) => `tables/${video}.csv`),
-        ]);
-        const quality = await (await shared.request(`${id}/quality`)).text();
-        doesNotMatch([...zip, quality, await page.content()].join(), /secret|wk3/);
-        equal(await shared.status("GET", `${bobsJob}/archive/outline`), 404);
       });
 
       await test.step("the page names a table that the ZIP lacks", async () => {
