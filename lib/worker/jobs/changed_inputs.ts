@@ -4,19 +4,24 @@ import { join, resolve } from "node:path";
 import { z } from "zod";
 import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { count } from "../../text/amount.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { HOUR_MS, SECOND_MS } from "../../base/time.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { MountedFile } from "../../files/mounts/mount_table.ts";
 import { hasDigest } from "../../keeper/input_check.ts";
-import { within } from "../../os/deadline.ts";
+import { withinOr } from "../../os/deadline.ts";
 import { unlessMissing } from "../../os/folder_content.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { readJsonFileSync } from "../../os/json_file.ts";
 import { sha256Schema } from "../../protocol/name/name.ts";
 
-/** The deadline for one file. Higher: a hung mount holds up a finished run for longer. */
-const ANSWER_MS = 5 * SECOND_MS;
+/** How often a slow check asks whether it is still wanted. Higher: a cancellation takes longer. */
+export const PATIENCE_MS = 5 * SECOND_MS;
+/**
+ * The deadline for one file's status. Higher: a hung mount keeps a finished run's slot for longer;
+ * lower: a share that comes back costs the whole run.
+ */
+export const ANSWER_MS = HOUR_MS;
 /** A file, because a run outlives a restart of its worker. */
 const VERSIONS_NAME = "linked_inputs.json";
 const versionsSchema = z.array(z.object({
@@ -32,6 +37,14 @@ export interface ChangedInputs {
   readonly reason: string;
   /** Whether only uploads differ, and nothing has written to them. They are not flushed. */
   readonly mayBePowerCut: boolean;
+}
+
+/** The run that waits for a check. */
+export interface CheckWaiter {
+  /** False once the run is cancelled, or its worker is stopping. */
+  isWaiting(): boolean;
+  /** Is told once that a disk is slow. */
+  remarked(line: string): void;
 }
 
 type InputFolder = Pick<JobFolder, "path" | "inputs" | "manifest">;
@@ -65,14 +78,30 @@ export async function recordInputVersions(
  * Returns why the run's results cannot be trusted, if those files have changed since then. A file that
  * was only moved away cannot have given the trainer other data.
  *
- * @throws {Error} If a file cannot be read.
+ * @throws {Error} If a file cannot be read, or the wait for its disk has ended.
  */
-export async function changedInputsFault(folder: InputFolder): Promise<ChangedInputs | undefined> {
+export async function changedInputsFault(
+  folder: InputFolder,
+  waiter: CheckWaiter,
+): Promise<ChangedInputs | undefined> {
   const file = join(folder.path, VERSIONS_NAME);
   const recorded = readJsonFileSync(file, versionsSchema, file) ?? [];
+  let isSlow = false;
+  // A call that hangs keeps its thread, so the wait is repeated, and not the call.
+  const awaitVersion = async ({ path, name = path }: typeof recorded[number]) => {
+    const reading = versionOf(resolve(folder.inputs, path));
+    for (let waitedMs = PATIENCE_MS;; waitedMs += PATIENCE_MS) {
+      const version = await withinOr(reading, PATIENCE_MS, null);
+      if (version !== null) return version;
+      if (waitedMs >= ANSWER_MS || !waiter.isWaiting()) throw new Error("a disk is not responding");
+      if (!isSlow) {
+        waiter.remarked(`Waiting for the disk of ${name}, to check that it is unchanged`);
+      }
+      isSlow = true;
+    }
+  };
   const touched = await mapInGroups(recorded, async (input) => {
-    const reading = versionOf(resolve(folder.inputs, input.path));
-    const now = await within(reading, ANSWER_MS, "a disk is not responding");
+    const now = await awaitVersion(input);
     return now === undefined || now === input.version ? [] : { ...input, now };
   });
   const onMounts: string[] = [];
