@@ -1,7 +1,7 @@
-/** Parses and formats selections of frames, such as `0-99,150`. */
+/** Parses and formats selections of frames, such as `0-99,200-299`. */
 
 import { type Parsed, refuse } from "./parsed.ts";
-import { quote, unquote } from "./text.ts";
+import { unquote } from "./text.ts";
 
 /** Consecutive frames, including both ends. */
 export interface FrameRange {
@@ -10,26 +10,27 @@ export interface FrameRange {
 }
 
 const RANGE = /^\d{1,9}(-\d{1,9})?$/;
+/** A number that may have commas between its thousands. */
+const GROUPED = /(?<!\d)[1-9]\d{0,2}(?:,\d{3})+(?!\d)/g;
+/** More digits than these are no frame of a video, so `100,101,102` is three frames. */
+const DIGITS_MAX = 8;
 /** Commas that are more likely inside a number than between two: `1,000` and `0-2,500`. */
 const LIKELY_THOUSANDS = /(?<!\d)[1-9]\d{0,2},0\d\d(?!\d)|-[1-9],\d{3}(?![\d-])/;
-const POSSIBLE_THOUSANDS = /(?<!\d)[1-9]\d{0,2},\d{3}(?!\d)/;
 
 /** Parses typed frames into sorted ranges. A comma before a space always separates two items. */
 export function parseFrames(typed: string): Parsed<FrameRange[]> {
   const text = normalize(typed);
-  const parts = text.replace(/[,;]$/, "").split(/[,;]/).map((part) => part.trim());
+  const parts = partsOf(text);
   const wrong = parts.find((part) => !RANGE.test(part));
   if (wrong !== undefined) {
     return refuse(
       wrong || typed,
       /^\d+(:|\.\.)\d+$/.test(wrong)
         ? "is ambiguous: the last frame may be included or not. Write 0-99 for the first 100 frames."
-        : "is not a frame or a range of frames. Write them like 0-99,150.",
+        : "is not a frame or a range of frames. Write them like 0-99,200-299.",
     );
   }
-  // Read as a list, `500-12,500` has the range 500-12.
-  const isReversed = parts.map(endsOf).some(([from, to]) => from > to);
-  if (LIKELY_THOUSANDS.test(text) || isReversed && POSSIBLE_THOUSANDS.test(text)) {
+  if (mayHaveThousands(text)) {
     return refuse(
       typed,
       "is ambiguous: a comma may separate thousands or frames. " +
@@ -39,12 +40,21 @@ export function parseFrames(typed: string): Parsed<FrameRange[]> {
   return { ok: true, value: frameRanges(parts.join()) };
 }
 
-/** Says how an accepted selection was read, if it also looks like one range: `0-12,500`. */
-export function framesNote(typed: string): string | undefined {
-  const text = normalize(typed);
-  if (!/^(\d+-)?[1-9]\d{0,2},\d{3}$|^[1-9]\d{0,2},\d{3}-\d+(,\d{3})?$/.test(text)) return undefined;
-  return `Reading ${quote(text)} as frames ${text.replaceAll(",", " and ")}. ` +
-    `If you meant ${text.replaceAll(",", "")}, write it without commas.`;
+/** Whether a valid list can also be read with commas inside its numbers, as `0-12,500` can. */
+function mayHaveThousands(text: string): boolean {
+  if (LIKELY_THOUSANDS.test(text)) return true;
+  const joined = text.replace(GROUPED, (grouped) => {
+    const digits = grouped.replaceAll(",", "");
+    return digits.length > DIGITS_MAX ? grouped : digits;
+  });
+  if (joined === text) return false;
+  const isAscending = (part: string) => RANGE.test(part) && endsOf(part)[0] <= endsOf(part)[1];
+  // Read as a list, `500-12,500` has the range 500-12.
+  return partsOf(joined).every(isAscending) || !partsOf(text).every(isAscending);
+}
+
+function partsOf(text: string): string[] {
+  return text.replace(/[,;]$/, "").split(/[,;]/).map((part) => part.trim());
 }
 
 /** Returns the sorted, merged ranges of a selection that is already validated, as in a job spec. */

@@ -6,7 +6,7 @@ import { multiple, optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
-import { formatFrames, framesNote, parseFrames } from "../base/frames.ts";
+import { formatFrames, parseFrames } from "../base/frames.ts";
 import { type Parsed, refuse } from "../base/parsed.ts";
 import { DEPENDENCIES_MAX } from "../protocol/job/run.ts";
 import type { JobDescription } from "../planning/job_description.ts";
@@ -138,7 +138,7 @@ export async function describeTracking(typed: TrackFlags, io: Io): Promise<JobDe
     ? undefined
     : await resolveJobId({ ...typed, job: typed.after }, io);
   const ignoreFlags = typed.ignoreFlags.length > 0 ? typed.ignoreFlags : undefined;
-  const flags = { ...typed, after, ignoreFlags, frames: selectedFrames(typed.frames, io.err) };
+  const flags = { ...typed, after, ignoreFlags, frames: selectedFrames(typed.frames) };
   return describedJob("track", flags);
 }
 
@@ -150,13 +150,7 @@ function parseShards(typed: string): Parsed<number | "off"> {
 }
 
 /** Returns `--frames` in the form that workers accept. */
-function selectedFrames(
-  typed: string | undefined,
-  warn: (line: string) => void,
-): string | undefined {
+function selectedFrames(typed: string | undefined): string | undefined {
   if (typed === undefined) return undefined;
-  const ranges = requireValue("--frames", parseFrames(typed));
-  const note = framesNote(typed);
-  if (note !== undefined) warn(note);
-  return formatFrames(ranges);
+  return formatFrames(requireValue("--frames", parseFrames(typed)));
 }

@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import fc from "fast-check";
 import { parseAddress } from "../../lib/base/address.ts";
-import { formatFrames, frameRanges, framesNote, parseFrames } from "../../lib/base/frames.ts";
+import { formatFrames, frameRanges, parseFrames } from "../../lib/base/frames.ts";
 import type { Parsed } from "../../lib/base/parsed.ts";
 import { GIGABYTE, parseDuration, parseGpuMemory, parseSize } from "../../lib/base/quantity.ts";
 import { formatBytes, formatMemory } from "../../lib/text/amount.ts";
@@ -67,11 +67,14 @@ table("amounts of GPU memory", parseGpuMemory, [
 ]);
 
 table("frames", parseFrames, [
-  [[{ from: 0, to: 99 }, { from: 150, to: 150 }], "0-99,150", "150; 0 – 99", "0 to 99, 150,"],
+  [[{ from: 0, to: 99 }, { from: 150, to: 150 }], "0-99, 150", "150; 0 – 99", "0 to 99, 150,"],
   [[{ from: 1, to: 3 }], "1, 2, 3", "001,002,003", "3-1", "１，２，３"],
   [[{ from: 100, to: 102 }], "100,101,102"],
   [[{ from: 0, to: 9 }, { from: 100, to: 109 }], "0-9,100-109"],
   [/thousands or frames/, "0-1,000", "1,000-2,000", "0-2,500", "500-12,500", "10,000"],
+  [/thousands or frames/, "0-12,500", "0-99,150", "12,500", "1,200-1,500", "1,234,567"],
+  [/thousands or frames/, "0-12,500,20000-30000", "0-12,500, 20000", "12,500-13000;5"],
+  [[{ from: 5, to: 5 }, { from: 100, to: 200 }], "5,100-200"],
   [/included or not/, "0:100", "0..100"],
   [/not a frame/, "", "-5", "5-", "0-1.000", "0-1 000", "1,,2"],
 ]);
@@ -101,11 +104,6 @@ table("starting points", (text) => parseTimeOrDuration(text, NOW, "past"), [
   [at("2026-06-09T18:00"), "6pm"],
   [/time of day or a duration/, "08:00:00"],
 ]);
-
-Deno.test("a list of frames that looks like one range is explained", () => {
-  match(framesNote("0-12,500") ?? "", /frames 0-12 and 500.*0-12500/);
-  equal(framesNote("0-12, 500"), undefined);
-});
 
 Deno.test("every printed duration, size and time is accepted", async () => {
   const amounts = fc.tuple(fc.integer({ min: 1, max: 99_999 }), fc.nat(7))

@@ -85,7 +85,7 @@ const FIELD_ROWS = [{
   field: "frames",
   kind: "frames",
   allows: ALL_PATHS,
-  purpose: "Only these frames, such as 0-99,150",
+  purpose: "Only these frames, such as 0-99,200-299",
 }, {
   key: "videoIndex",
   field: "video_index",
