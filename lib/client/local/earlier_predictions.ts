@@ -115,7 +115,13 @@ export class EarlierPredictions implements AsyncDisposable {
       });
     }
     const { worker_videos: [remote], worker_videos_digest: recorded } = info;
-    const current = askWorkers && recorded ? await askWorkers() : recorded;
+    if (askWorkers && recorded === undefined) {
+      throw mismatch(
+        `has no record of the content of ${remote ?? "its video"}, which may have been replaced`,
+        "Move it away to predict it again, or leave this file out.",
+      );
+    }
+    const current = askWorkers ? await askWorkers() : recorded;
     if (current !== recorded) {
       throw current === undefined
         ? mismatch(
@@ -124,12 +130,7 @@ export class EarlierPredictions implements AsyncDisposable {
         )
         : mismatch(`was made from a different video on a worker's storage (such as ${remote})`);
     }
-    if (record?.results.some((file) => file.sha256 === sha256)) {
-      const isUnchecked = askWorkers && remote !== undefined && recorded === undefined;
-      return isUnchecked
-        ? `Keeping ${predictions}. Its record lacks the content of ${remote}, so that was not checked.`
-        : undefined;
-    }
+    if (record?.results.some((file) => file.sha256 === sha256)) return undefined;
     const { inputs, videos } = localFiles(job);
     const named = await this.#fact(predictions, "videos", async () => {
       const [listed = []] = await this.#labels.listVideos([predictions]);

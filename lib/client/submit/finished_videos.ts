@@ -104,8 +104,8 @@ export async function checkFinished(
 }
 
 function keptText(files: readonly string[]): string {
-  return `Keeping ${files.length} files that were edited after their download, or whose record lacks ` +
-    `the content of a worker's video: ${someNames(files.map(shownPath))}`;
+  const names = someNames(files.map(shownPath));
+  return `Keeping ${files.length} files that were edited after their download: ${names}`;
 }
 
 async function verify(

@@ -6,6 +6,12 @@ import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import type { JobRequest } from "../../remote/run/job_request.ts";
 
+/**
+ * A worker answers without the digest if reading takes it some seconds, and reads on for the next
+ * inquiry. Lower: `--resume` refuses more predictions that were made from a slow disk.
+ */
+const INQUIRIES_MAX = 4;
+
 /** Whether the job reads frames of the video, and this computer lacks it. */
 export function isWorkerVideo({ need, local }: JobVideo): boolean {
   return need === "frames" && local === undefined;
@@ -27,5 +33,9 @@ export async function askWorkerVideoDigest(
   // A busy worker can answer too.
   const request = { ...requestFor(sent), isFresh: false, mayWait: true };
   const { support, ask } = await inquireVideoSupport(request, options);
-  return support === "mounts" ? (await ask(request)).videoDigest : undefined;
+  if (support !== "mounts") return undefined;
+  for (let inquiries = 1;; inquiries++) {
+    const { videoDigest, isAccepted } = await ask(request);
+    if (videoDigest !== undefined || !isAccepted || inquiries === INQUIRIES_MAX) return videoDigest;
+  }
 }

@@ -93,7 +93,9 @@ Deno.test("earlier predictions are checked by content", (test) =>
       equal(await verify("one", "one"), undefined);
       await rejects(verify("one", "two"), /different video on a worker's storage .*a\.mp4/);
       await rejects(verify("one", undefined), /no worker can read now/);
-      match(await verify(undefined, "one") ?? "", /lacks the content of \/mnt\/a\.mp4/);
+      for (const current of ["one", undefined]) {
+        await rejects(verify(undefined, current), /no record of the content of \/mnt\/a\.mp4/);
+      }
     });
 
     await test.step("a swapped folder is noticed, although its files have the same sizes and dates", async () => {
