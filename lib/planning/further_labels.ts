@@ -2,13 +2,16 @@
 
 import { basename } from "node:path";
 import { count } from "../text/amount.ts";
+import { someNames } from "../text/name_list.ts";
+import { formatFrames, frameRanges } from "../base/frames.ts";
 import { badInput, UsageError } from "../base/usage_error.ts";
 import type { InputFile } from "../sleap/labels/input_bundle.ts";
-import { halfCorrectedFrames } from "../sleap/labels/review/corrected_review.ts";
+import { type Corrections, readCorrections } from "../sleap/labels/review/corrected_review.ts";
 import { inspectPackage, type PackageDetails } from "../sleap/labels/training_package.ts";
 import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
 import { skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
 import { transferName } from "../sleap/labels/transfer_name.ts";
+import { nameOf } from "../sleap/runner/foreign_path.ts";
 
 /** The summaries of all labels files of a training. */
 export interface LabelsInfo {
@@ -103,29 +106,39 @@ async function listOf(
 }
 
 /**
- * Returns a warning for each review among `files` that has half corrected frames.
+ * Checks that no file would teach a model to ignore an animal, or to repeat a mistake.
  *
  * @param learnsPredictions Whether a configuration trains on predicted animals too.
- * @throws {UsageError} If it does and there is a review, whose predictions were chosen for being wrong.
+ * @throws {UsageError} If a file has half corrected frames, or a review's predictions would be learnt.
+ *   Those were chosen for being wrong.
  */
-export async function reviewWarnings(
+export async function requireWholeCorrections(
   files: readonly string[],
   learnsPredictions: boolean,
-): Promise<string[]> {
-  const warnings: string[] = [];
+): Promise<void> {
   for (const file of files) {
-    const frames = await halfCorrectedFrames(file);
-    if (frames !== undefined && learnsPredictions) {
+    const { isReview, halfCorrected } = await readCorrections(file);
+    if (isReview && learnsPredictions) {
       throw new UsageError(
         `${file} is a review, and the configuration would train on its uncorrected predictions. ` +
           "Set data_config.user_instances_only to true.",
       );
     }
-    if (!frames) continue;
-    warnings.push(
-      `Warning: ${file} has fewer labelled than predicted animals in ${count(frames, "frame")}. ` +
-        "The model learns to ignore an animal that is not labelled.",
+    if (learnsPredictions || halfCorrected.length === 0) continue;
+    throw badInput(
+      `${file} has predicted animals without a label in ${
+        count(halfCorrected.length, "labelled frame")
+      }: ${framesText(halfCorrected)}, counted from 0. The model would learn to ignore them. ` +
+        "In SLEAP, double-click each remaining prediction to label it, or delete it if it is no animal.",
     );
   }
-  return warnings;
+}
+
+function framesText(frames: Corrections["halfCorrected"]): string {
+  const byVideo = [...Map.groupBy(frames, ({ video }) => video)].map(([video, own]) => {
+    const ranges = frameRanges(own.map(({ frame }) => frame).join());
+    const name = typeof video === "string" ? nameOf(video) : `video ${video}`;
+    return `${someNames(ranges.map((range) => formatFrames([range])))} of ${name}`;
+  });
+  return someNames(byVideo);
 }

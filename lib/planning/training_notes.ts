@@ -33,7 +33,7 @@ export async function trainingNotes(
     ...more.map((each) => labelsNote("Labels", each.input.local, each.details)),
     ...validation.map((each) => labelsNote("Validation", each.input.local, each.details)),
     ...omittedLabelsNotes(configs, allLabels).map(notice),
-    ...[...data.set?.notes ?? [], ...data.warnings].map(notice),
+    ...(data.set?.notes ?? []).map(notice),
     ...configs.map(configNote),
     ...negativeFrameNotes(configs, [info, ...more.map(({ details }) => details)]),
     ...(await networkWarnings(configs, localPathsOf(labels.training), sweep)).map(notice),

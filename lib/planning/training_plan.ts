@@ -6,7 +6,7 @@ import type { InputFile } from "../sleap/labels/input_bundle.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import { buildDataSet, type DataSet } from "./data_set.ts";
 import { predictionSelection, trainingSelection } from "./frame_selection.ts";
-import { reviewWarnings } from "./further_labels.ts";
+import { requireWholeCorrections } from "./further_labels.ts";
 import { findJobVideos, type JobVideos, searchIn } from "./job_videos.ts";
 import { modelStarts } from "./model_start.ts";
 import { type PackagePrediction, packagePrediction } from "./package_prediction.ts";
@@ -26,7 +26,6 @@ interface SentLabels {
   readonly main: InputFile;
   readonly others: readonly InputFile[];
   readonly validation: readonly InputFile[];
-  readonly warnings: readonly string[];
 }
 
 /** Everything that is decided about a training. */
@@ -62,7 +61,7 @@ export async function arrangeLabels(
     trainingSelection(config, labels.validation.length > 0).packed === "all"
   );
   const files = localPathsOf([...labels.training, ...labels.validation]);
-  const warnings = await reviewWarnings(files, learnsPredictions);
+  await requireWholeCorrections(files, learnsPredictions);
   const set = runnerCalled(flags.runner)?.hasConfigurations
     ? await buildDataSet(labels, {
       configs,
@@ -83,7 +82,7 @@ export async function arrangeLabels(
       `${flags.file} asks for predictions, but later files replace all its labels. Name it last.`,
     );
   }
-  return { set, main, others, validation: set?.validation ?? [], warnings };
+  return { set, main, others, validation: set?.validation ?? [] };
 }
 
 /** Finds the videos of the frames that are trained, tested or predicted on. */

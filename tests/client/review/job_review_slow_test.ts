@@ -8,7 +8,7 @@ import { reviewJob } from "../../../lib/client/review/job_review.ts";
 import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
 import type { RequestInfo } from "../../../lib/results/provenance.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
-import { reviewWarnings } from "../../../lib/planning/further_labels.ts";
+import { requireWholeCorrections } from "../../../lib/planning/further_labels.ts";
 import { countPredictions } from "../../../lib/sleap/labels/prediction_count.ts";
 import { previewPredictions } from "../../../lib/sleap/labels/prediction_preview.ts";
 import { addSuggestions } from "../../../lib/sleap/labels/review/swap_suggestions.ts";
@@ -143,16 +143,16 @@ labels.save(sys.argv[1])
 `;
 
 Deno.test({
-  name: "a training warns of half corrected frames, and never learns a review's predictions",
+  name: "a training refuses half corrected frames, and never learns a review's predictions",
   ignore: lacks("sleap-io"),
   fn: () =>
     withFolder(async (folder) => {
       const { file } = await review(join(folder, "r.slp"), 5, row(PREDICTIONS));
       await sleapPython(CORRECT, file);
       equal((await inspectPackage(file, { frames: "anywhere" })).labelledFrames, 2);
-      match((await reviewWarnings([file], false)).join(), /than predicted animals in 1 frame\./);
-      await rejects(reviewWarnings([fixture("flies.slp"), file], true), /user_instances_only/);
-      deepEqual(await reviewWarnings([fixture("flies.slp")], true), []);
+      await rejects(requireWholeCorrections([file], false), /in 1 labelled frame: /);
+      const files = [fixture("flies.slp"), file];
+      await rejects(requireWholeCorrections(files, true), /user_instances_only/);
     }),
 });
 

@@ -1,26 +1,55 @@
-/** Recognizes a project that `review` has written, and finds the frames that are only half corrected. */
+/** Reads whether labels are a project that `review` has written, and which frames are half corrected. */
 
-import { LabelTable } from "../training_package/label_table.ts";
+import { videoIndexMapper } from "../training_package/label_count.ts";
+import { LabelTable, rowsOf } from "../training_package/label_table.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { storedMetadata } from "../training_package/skeleton_list.ts";
+import { videosIn } from "../training_package/video_list.ts";
+import { type FramePoses, halfCorrected } from "./core/half_correction.ts";
 import { reviewMarkSchema } from "./review_source.ts";
 
-/**
- * Returns how many labelled frames have more predicted than labelled animals, or `undefined` if the
- * labels are no review. SLEAP keeps a prediction after it was corrected.
- */
-export async function halfCorrectedFrames(path: string): Promise<number | undefined> {
+const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
+const PREDICTED_TYPE = 1;
+
+/** How far the predictions of a labels file have been corrected. */
+export interface Corrections {
+  readonly isReview: boolean;
+  readonly halfCorrected: readonly {
+    /** The first file of the video, or its position in the list if it is embedded. */
+    readonly video: string | number;
+    readonly frame: number;
+  }[];
+}
+
+export async function readCorrections(path: string): Promise<Corrections> {
   return await withLabelsFile(path, "r", (file) => {
-    if (!reviewMarkSchema.safeParse(storedMetadata(file)).success) return undefined;
-    const table = LabelTable.open(file, "instances");
-    const frames = new Map<number, { user: number; predicted: number }>();
-    for (const [ids = [], types = []] of table?.slices("frame_id", "instance_type") ?? []) {
-      ids.forEach((id, row) => {
-        const animals = frames.getOrInsert(id, { user: 0, predicted: 0 });
-        animals[types[row] === 1 ? "predicted" : "user"]++;
-      });
+    const isReview = reviewMarkSchema.safeParse(storedMetadata(file)).success;
+    const poses = LabelTable.open(file, "instances");
+    const table = LabelTable.open(file, "frames");
+    if (!poses?.rows || !table?.rows) return { isReview, halfCorrected: [] };
+    const kinds = poseKinds(poses);
+    const frames: (FramePoses & { readonly id: number; readonly frame: number })[] = [];
+    for (const [id = 0, frame = 0, start = 0, end = 0] of rowsOf(table, FRAME_COLUMNS)) {
+      const own = kinds.slice(start, end);
+      const predicted = own.filter((kind) => kind === "predicted").length;
+      const corrected = own.filter((kind) => kind === "corrected").length;
+      const labelled = own.length - predicted;
+      if (labelled > 0) frames.push({ id, frame, labelled, predicted, corrected });
     }
-    return [...frames.values()].filter(({ user, predicted }) => user > 0 && predicted > user)
-      .length;
+    const videos = videosIn(file, path);
+    const indexOf = videoIndexMapper(table, videos.map(({ dataset }) => dataset));
+    const videoOf = (id: number) => videos[indexOf(id)]?.files[0] ?? indexOf(id);
+    const found = halfCorrected(frames, isReview);
+    return {
+      isReview,
+      halfCorrected: found.map(({ id, frame }) => ({ video: videoOf(id), frame })),
+    };
+  });
+}
+
+function poseKinds(poses: LabelTable): ("predicted" | "corrected" | "drawn")[] {
+  return Array.from(rowsOf(poses, ["instance_type", "from_predicted"]), ([type, source = -1]) => {
+    if (type === PREDICTED_TYPE) return "predicted";
+    return source >= 0 ? "corrected" : "drawn";
   });
 }
