@@ -131,7 +131,7 @@ export async function runStages(
       }
       if (stopFiles !== undefined) await writeMark(stopFiles.ended);
       if (optional !== undefined && code !== 0) await removeTree(optional.scratch);
-      if (isCleanup) {
+      if (isCleanup && (optional !== undefined || exitCode !== 0)) {
         if (code !== 0) out(`${title} ${CLEANUP_FAILED}`);
         continue;
       }

@@ -10,7 +10,7 @@ const HARMLESS = [
   "No h5 file was written for a.mp4, because the predictions have no frames to export.",
   "The nwb file's times for a.h5 are frame numbers, because the video has no frame rate.",
   stoppedNotice(exportLoss("csv")),
-  lossNotice("The predictions refer to the extracted frames instead of the videos"),
+  lossNotice("The accuracy was not measured"),
 ];
 const FAILED = [
   "No csv file was written for b.mp4, because writing it failed with OSError: No space left.",

@@ -28,7 +28,7 @@ async function planOf(folder: string, scripts: readonly string[]): Promise<strin
       title: `Stage ${index + 1}`,
       executable: "/bin/sh",
       args: ["-c", script],
-      is_cleanup: script.endsWith("# cleanup"),
+      is_cleanup: script.includes("# cleanup"),
       is_cpu_only: script.includes("# cpu"),
       ...script.endsWith("# optional") && {
         optional: { loss: "No table", warnings: `${folder}/warnings`, scratch: `${folder}/half` },
@@ -63,11 +63,18 @@ const runs: [string, (folder: string) => string[], number, string[]][] = [
     ["b"],
   ],
   [
-    "a failed cleanup does not fail the job",
-    (folder) => [`touch ${folder}/a`, "kill -KILL $$ # cleanup"],
+    "an optional cleanup that fails does not fail the job",
+    (folder) => [`touch ${folder}/a`, "kill -KILL $$ # cleanup # optional"],
     0,
     ["a"],
   ],
+  [
+    "a required cleanup that fails does",
+    (folder) => [`touch ${folder}/a`, "exit 4 # cleanup", `touch ${folder}/b # optional`],
+    4,
+    ["a"],
+  ],
+  ["it does not hide an earlier failure", () => ["exit 3", "exit 4 # cleanup"], 3, []],
   [
     "an optional stage that fails leaves a warning and no half file, and the next one runs",
     (folder) => [`touch ${folder}/half; exit 3 # optional`, `touch ${folder}/b # optional`],
