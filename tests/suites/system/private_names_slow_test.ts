@@ -29,6 +29,7 @@ Deno.test("e2e: only its owner sees a name that comes from a file", () =>
     const id = String(started["job_id"]);
 
     // Each computer shares its first dashboard after a rotation, which admits no new key.
+    await output(bob, "discover");
     await output({}, "room", "rotate");
     const share = (env: Record<string, string>) =>
       startDashboard(stage, ["--share", "--host", "127.0.0.1", "--port", String(sparePort())], env);
