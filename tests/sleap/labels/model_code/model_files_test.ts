@@ -146,6 +146,10 @@ Deno.test("model files: only a job accepts a checkpoint with its saved settings"
     await save("\x80\x02comegaconf.listconfig\nListConfig\nc__builtin__\nunicode\n\x86.");
     equal(await findCodeInCheckpoints([file]), undefined);
     assertFault(await findCode([file]), /would import "omegaconf/);
+    // Python writes `Tuple[List, List]` as `getitem(Tuple, (List, List))`.
+    await save("\x80\x02c_operator\ngetitem\nctyping\nTuple\nctyping\nList\n2\x86\x86R.");
+    equal(await findCodeInCheckpoints([file]), undefined);
+    assertFault(await findCode([file]), /would import "_operator/);
     await save(MARKER);
     assertFault(await findCodeInCheckpoints([file]), IMPORTS);
   }));

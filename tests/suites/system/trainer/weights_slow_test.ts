@@ -16,7 +16,7 @@ Deno.env.set("OMP_NUM_THREADS", "1");
 
 const PRINT_EPOCHS = "import sys, torch; " +
   "print([torch.load(path, weights_only=False)['epoch'] for path in sys.argv[1:]])";
-/** Adds what sleap-nn saves without our hook. The list refers to the whole configuration. */
+/** Adds what sleap-nn saves without our hook, and what its earliest versions saved. Edges have a nested type. */
 const SAVE_SETTINGS = `import os, sys, torch
 from omegaconf import OmegaConf
 from sleap_nn.config.training_job_config import verify_training_cfg
@@ -24,6 +24,8 @@ path = sys.argv[1]
 config = verify_training_cfg(OmegaConf.load(os.path.dirname(path) + "/training_config.yaml"))
 checkpoint = torch.load(path)
 checkpoint["lr_schedulers"][0]["min_lrs"] = [config.trainer_config.lr_scheduler.reduce_lr_on_plateau.min_lr]
+config.model_config.head_configs.bottomup = {"pafs": {"edges": [["head", "tail"]]}}
+checkpoint["config"] = config
 torch.save(checkpoint, path)`;
 const CONVNEXT = `data_config: { preprocessing: { ensure_rgb: true } }
 model_config:

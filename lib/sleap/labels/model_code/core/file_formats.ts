@@ -27,13 +27,13 @@ const WEIGHTS = [
 /**
  * A training's configuration, as sleap-nn saves it if `min_lr` is a list. A job puts placeholders in its
  * place (`saved_settings.py`). Another program would build it, and `str` could then spell out a key that
- * the scan does not see.
+ * the scan does not see. A nested type, such as that of a bottom-up model's edges, is a call of `getitem`.
  */
 const SETTINGS = [
   /^omegaconf\.\w+\.\w*(Config|Metadata|Node)$/,
   /^sleap_nn\.config\.\w+\.\w+Config$/,
-  /^__builtin__\.(bool|dict|float|list|long|unicode)$/,
-  /^(collections\.defaultdict|typing\.(Any|Dict|List))$/,
+  /^__builtin__\.(bool|dict|float|list|long|tuple|unicode)$/,
+  /^(collections\.defaultdict|_operator\.getitem|typing\.(Any|Dict|List|Optional|Tuple|Union))$/,
 ];
 
 /** Arrays and plain containers, which make up a model's metrics. SLEAP up to 1.4 has a class of its own. */
