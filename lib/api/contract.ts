@@ -283,7 +283,7 @@ export interface PublicModel {
   readonly testErrorMedianPx?: number | undefined;
   /** The body parts that its error leaves out, because they were never found or not labelled. */
   readonly unmatchedParts?: readonly string[] | undefined;
-  /** Sentences that say why its error is too good or missing. */
+  /** Sentences that say why its error is missing or incomplete. */
   readonly warnings: readonly string[];
   /** Its folders on this computer. A published model has none. */
   readonly folders: readonly string[];
@@ -319,7 +319,7 @@ export interface TrackOptions extends PublicJobOptions {
   readonly replace?: boolean;
   /** The minimum score for a predicted point. */
   readonly peakThreshold?: number;
-  /** Only these frames, such as `0-99,150`. */
+  /** Only these frames, such as `0-99,200-299`. */
   readonly frames?: string;
   /** Only suggested, user-labelled or previously predicted frames. */
   readonly only?: "suggested" | "user" | "predicted";
@@ -614,7 +614,7 @@ export interface PublicModelMetrics {
   readonly validationFile: string | null;
   /** The number of frames that the error was measured on. */
   readonly validationFrames: number | null;
-  /** Whether the model was trained on any of its validation frames, which makes its figures too good. */
+  /** Whether the model was trained on any of its validation frames. Unless `none`, it has no figures on them. */
   readonly validationOverlap: "none" | "unknown" | "some";
   /** The figures on all the model's validation sets together. Null unless it has several. */
   readonly allSets:

@@ -1,7 +1,7 @@
 /**
  * Chooses a training's validation frames if sleap-nn's own split would pick frames that a model learns,
  * or has learnt in an earlier training. If that cannot be ruled out, the job's record says so, and the
- * model's figures are shown with a warning.
+ * model's figures are withheld.
  */
 
 import { count } from "../text/amount.ts";
@@ -111,12 +111,10 @@ function heldFrames(
 
 function overlapNotes(type: string, overlap: Overlap): string[] {
   if (overlap === "none") return [];
+  const was = overlap === "some" ? "was" : "may have been";
   return [
-    overlap === "some"
-      ? `Warning: the ${type} checkpoint was trained on some of the validation frames, so that ` +
-        "model's figures will be too good."
-      : `Warning: the ${type} checkpoint may have been trained on some of the validation frames, ` +
-        "so that model's figures may be too good.",
+    `Warning: the ${type} checkpoint ${was} trained on some of the validation frames, so that ` +
+    "model will have no validation figures.",
   ];
 }
 

@@ -12,11 +12,8 @@ import {
   withoutParts,
 } from "../sleap/labels/core/metrics_overview.ts";
 import type { Accuracy, ModelFigures, ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
-import { type Overlap, overlapWarning } from "../sleap/labels/core/validation_overlap.ts";
+import { overlapWarning } from "../sleap/labels/core/validation_overlap.ts";
 import type { PageMetrics } from "./page/job_model.ts";
-
-/** Follows the error itself, because a wide table may show the warning's column only after scrolling. */
-const REMARKS = { none: "", unknown: " (may be too good)", some: " (too good)" } as const;
 
 /**
  * Returns the figures of each of one model's validation sets, after their total if there are several,
@@ -29,15 +26,18 @@ export function pageMetricsOf(rows: readonly ModelMetrics[]): PageMetrics[] {
   const total = overallFigures(rows);
   if (first === undefined || total === undefined) return [];
   const { test, validation_overlap: overlap } = first;
-  const tested = test ? [shown("test labels", test, test.files, "none")] : [];
-  if (first.validation_set === null) return [{ setName: "", figures: [] }, ...tested];
+  const tested = test ? [shown("test labels", test, test.files)] : [];
+  if (first.validation_set === null) {
+    const why = first.missing_reason === "validation_overlap" ? overlapWarning(overlap) : undefined;
+    return [{ setName: "", figures: why === undefined ? [] : [["Warning", why]] }, ...tested];
+  }
   const each = sets.map((row) => {
     const name = hasSeveral ? setName(row, sets) ?? `validation set ${row.validation_set}` : "";
     const files = row.validation_file === null ? [] : [row.validation_file];
-    return shown(name, { ...row, frames: row.validation_frames }, files, overlap);
+    return shown(name, { ...row, frames: row.validation_frames }, files);
   });
   const pooled = { ...withoutParts(total, sets), missed_files: missedSetNames(sets) };
-  const all = shown("all files", pooled, total.validation_files, overlap);
+  const all = shown("all files", pooled, total.validation_files);
   return [...hasSeveral ? [all] : [], ...each, ...tested];
 }
 
@@ -45,15 +45,14 @@ function shown(
   name: string,
   measured: Omit<Accuracy, "files">,
   files: readonly string[],
-  overlap: Overlap,
 ): PageMetrics {
-  const warnings = [overlapWarning(overlap), ...missedFilesWarnings(measured.missed_files)];
+  const warnings = missedFilesWarnings(measured.missed_files);
   const figures: PageMetrics["figures"] = [
-    ["Median error", formatPixels(measured.error_median_px) + REMARKS[overlap]],
+    ["Median error", formatPixels(measured.error_median_px)],
     ["95th percentile", formatPixels(measured.error_p95_px)],
     ...otherFigures(measured),
     ["Error measured on", validationText(measured.frames, files)],
-    ["Warning", warnings.filter(Boolean).join(" ")],
+    ["Warning", warnings.join(" ")],
   ];
   return {
     setName: cleanText(name),

@@ -187,7 +187,7 @@ test("given validation labels and unknown training frames get a warning", async 
   await Deno.remove(join(resume, "labels_gt.train.0.slp"));
   const { split, told } = await lab.outcome([a], { resume });
   deepEqual(split, [[], "unknown"]);
-  match(told, /Warning: .* may be too good/);
+  match(told, /Warning: .* may have been trained .* no validation figures/);
 });
 
 test("a training that predicts on its labels keeps them whole, with a warning", async (lab) => {

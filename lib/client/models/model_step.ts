@@ -51,7 +51,9 @@ export async function describeStep(
   const error = overallFigures(metrics);
   const errorMedianPx = error?.error_median_px ?? undefined;
   const ended = provenance && await runOutcome(provenance, tasks);
-  const isTrained = ended === "failed" && errorMedianPx !== undefined && provenance !== undefined &&
+  const withheld = metrics.find(({ missing_reason }) => missing_reason === "validation_overlap");
+  const isEvaluated = errorMedianPx !== undefined || withheld !== undefined;
+  const isTrained = ended === "failed" && isEvaluated && provenance !== undefined &&
     hasLaterStage(type, provenance);
   // A publication has only the files that prediction needs.
   const isDownload = isPublicationId(runId);
@@ -73,7 +75,7 @@ export async function describeStep(
     validationFrames: error?.validation_frames || undefined,
     validationFiles: error?.validation_files ?? [],
     testErrorMedianPx: metrics[0]?.test?.error_median_px ?? undefined,
-    overlap: metrics[0]?.validation_overlap ?? "none",
+    overlap: withheld?.validation_overlap ?? "none",
     unmatchedParts: unmatchedParts(measuredSets(metrics)),
     missedSets: missedSetNames(metrics),
     isUnmeasured: !isDownload && metrics.length > 0 &&

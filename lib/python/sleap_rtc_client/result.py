@@ -31,8 +31,8 @@ class Metrics:
         unmatched_parts: The body parts that were never both labelled and predicted.
         validation_file: The labels that the set was taken from.
         validation_frames: The number of frames that the error was measured on.
-        validation_overlap: Whether the model was trained on its validation frames, which makes
-            its figures too good: ``none``, ``unknown`` or ``some``.
+        validation_overlap: Whether the model was trained on its validation frames: ``none``,
+            ``unknown`` or ``some``. Only a model with ``none`` has figures on them.
         all_sets: If the model has several sets, their joint ``validation_frames``,
             ``error_median_px``, ``error_p95_px``, ``map``, ``precision`` and ``recall``.
         test: Its figures on the test labels of its configuration.

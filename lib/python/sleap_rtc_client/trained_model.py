@@ -40,7 +40,7 @@ class TrainedModel:
         problem: Why no name means it, such as a failed training or a missing half of a pair.
         validation_frames: The number of frames that its error was measured on.
         validation_files: The labels files that those frames are from.
-        warnings: Sentences that say why its error is too good or missing.
+        warnings: Sentences that say why its error is missing or incomplete.
         test_error_median_px: Its median error on the test labels of its configuration.
     """
 

@@ -55,7 +55,10 @@ export interface ModelContext {
   unread(reason: string): void;
 }
 
-/** Returns the metrics of each model and validation set. A model without any has one row of nulls. */
+/**
+ * Returns the metrics of each model and validation set. A model without any has one row of nulls,
+ * as does one that may have learnt its validation frames, whose figures would be too good.
+ */
 export async function readModelMetrics(
   results: ResultFiles,
   context: ModelContext,
@@ -96,8 +99,10 @@ class ModelReader {
     const sets = (await this.#sets("val", this.#validationNumbers(training))).map((
       set,
     ) => ({ ...set, model: name, validation_file: validationFiles(training)[set.number] ?? null }));
-    if (sets.length === 0) {
-      const reason = missingReason(config, this.#numbers(/^metrics\.val\.(\d+)\./).length > 0);
+    if (sets.length === 0 || validation_overlap !== "none") {
+      const reason = sets.length === 0
+        ? missingReason(config, this.#numbers(/^metrics\.val\.(\d+)\./).length > 0)
+        : { missing_reason: "validation_overlap" as const };
       const none = { validation_set: null, ...onValidation(figuresOf({}, [])), ...reason };
       return [{ ...model, ...none, validation_file: null, validation_overlap, ...test }];
     }

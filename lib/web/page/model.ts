@@ -180,7 +180,7 @@ export interface PageTrainedModel {
   readonly error: string;
   /** The frames and files that the error was measured on. */
   readonly measuredOn: string;
-  /** Why the error is too good or missing. */
+  /** Why the error is missing or incomplete. */
   readonly warning: string;
   /** Where it is, and who has published it. */
   readonly place: string;

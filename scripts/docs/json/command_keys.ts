@@ -136,7 +136,7 @@ export const COMMAND_OUTPUT = {
       validation_frames: ["number or null", "The frames that this error was measured on"],
       validation_files: ["list", "Those frames' labels files. A published model has none."],
       test_error_median_px: ["optional number", "Its median error on its test labels"],
-      warnings: ["list", "Why its error is too good or missing"],
+      warnings: ["list", "Why its error is missing or incomplete"],
       folders: ["list", "Its folders on this computer. A published model has none."],
       problem: ["text or null", "Why it cannot be used by name, such as a failed training"],
       published: ["object or null", "Its [publication](#publication)"],

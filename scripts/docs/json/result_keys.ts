@@ -104,7 +104,10 @@ export const RESULTS = {
         "With several sets, their combined `validation_frames`, errors, `map`, `precision`, `recall` and `identity_accuracy`",
       ],
       test: ["optional object", "The [figures on its test labels](#test-figures)"],
-      missing_reason: ["optional text", "Why it has no metrics: `not_evaluated` or `old_sleap_nn`"],
+      missing_reason: [
+        "optional text",
+        "Why it has no metrics: `not_evaluated`, `old_sleap_nn` or `validation_overlap`",
+      ],
     } satisfies KeysOf<ModelMetrics>,
   },
   "Test figures": {

@@ -1,6 +1,6 @@
 /** Tests how a project's models are listed, and what the values of `--model` mean. */
 
-import { deepEqual, equal, fail, match, ok, rejects } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, fail, match, ok, rejects } from "node:assert/strict";
 import { basename, join, resolve } from "node:path";
 import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { LocalModels } from "../../../lib/client/models/local_models.ts";
@@ -292,20 +292,23 @@ test("the table says what an error rests on, and warns of a missing or flatterin
   );
   const resumed = "b.bottomup.n=22";
   project.train(SECOND, resumed);
-  project.write(
-    resumed,
-    "training_config.yaml",
-    "model_config: { head_configs: { bottomup: {} } }\ntrainer_config: { resume_ckpt_path: a.ckpt }\n" +
-      "data_config: { train_labels_path: [/lab/mice.slp, /lab/fixes.slp] }",
-  );
+  const config = "model_config: { head_configs: { bottomup: {} } }\n" +
+    "data_config: { train_labels_path: [/lab/mice.slp, /lab/fixes.slp] }";
+  project.write(resumed, "training_config.yaml", config);
   for (const [set, dists] of [[1, 2], [9]].entries()) {
     const distance_metrics = { p50: dists[0], dists, frame_idxs: dists };
     project.write(resumed, `metrics.val.${set}.json`, JSON.stringify({ distance_metrics }));
   }
-  const rows = (await project.local.list(project.folder)).map(localRow);
-  const table = modelTableLines(rows, { columns: 80, isColored: false }).join("\n");
-  match(table, /^b .*\* 2\.0 px +3 in mice\.slp, fixes\.slp/m);
-  match(table, /^\* Warning for b: Its figures may be too good/m);
+  const list = async () => {
+    const rows = (await project.local.list(project.folder)).map(localRow);
+    return modelTableLines(rows, { columns: 80, isColored: false }).join("\n");
+  };
+  match(await list(), /^b .* 2\.0 px +3 in mice\.slp, fixes\.slp/m);
+  const resuming = "trainer_config: { resume_ckpt_path: a.ckpt }";
+  project.write(resumed, "training_config.yaml", `${config}\n${resuming}`);
+  const table = await list();
+  doesNotMatch(table, /^b .* px/m);
+  match(table, /^\* Warning for b: It may have been trained on its validation frames/m);
   match(table, /^\* Warning for a: Its centered_instance model has no metrics\./m);
 });
 

@@ -209,19 +209,20 @@ const RESUMED = "trainer_config: { resume_ckpt_path: /lab/best.ckpt }";
 const overlaps: [string, SplitRecord, string, RegExp | undefined][] = [
   ["", {}, "none", undefined],
   [RESUMED, { overlap: "none" }, "none", undefined],
-  [RESUMED, { overlap: "some" }, "some", /are too good/],
-  [RESUMED, {}, "unknown", /may be too good/],
-  ["data_config: { use_same_data_for_val: true }", {}, "some", /are too good/],
-  ["trainer_config: { seed: null }", { hasMoved: true }, "unknown", /may be too good/],
+  [RESUMED, { overlap: "some" }, "some", /was trained on some/],
+  [RESUMED, {}, "unknown", /may have been trained/],
+  ["data_config: { use_same_data_for_val: true }", {}, "some", /was trained on some/],
+  ["trainer_config: { seed: null }", { hasMoved: true }, "unknown", /may have been trained/],
   ["trainer_config: { seed: 1 }", { hasMoved: true }, "none", undefined],
 ];
 for (const [settings, record, overlap, warning] of overlaps) {
   Deno.test(`model metrics: the overlap of {${settings}} with ${JSON.stringify(record)}`, async () => {
     const { rows, lines } = await read(modelWith(settings, [[0, 1]]), record);
     equal(rows[0]?.validation_overlap, overlap);
+    equal(rows[0]?.error_median_px === null, warning !== undefined);
     for (const shown of [lines.join(), JSON.stringify(pageMetricsOf(rows))]) {
-      if (warning === undefined) doesNotMatch(shown, /too good/);
-      else match(shown, warning);
+      match(shown, warning ?? /\d px/);
+      if (warning !== undefined) doesNotMatch(shown, /\d px/);
     }
   });
 }

@@ -37,6 +37,7 @@ export interface ModelStep {
   readonly validationFiles: readonly string[];
   /** On the test labels of its configuration. */
   readonly testErrorMedianPx?: number | undefined;
+  /** Unless this is `none`, it is why the model has no error. */
   readonly overlap: Overlap;
   /** The body parts that it found in none of its validation sets, or that have no labels there. */
   readonly unmatchedParts?: readonly string[];
@@ -91,15 +92,15 @@ export function incompletePairFault([type = "", ...others]: readonly string[]): 
   return isHalf ? `it is only the ${type} half of a pair` : undefined;
 }
 
-/** Returns sentences that say why a usable model's error is missing or too good. */
-export function modelWarnings({ steps, errorMedianPx, overlap }: LocalModel): string[] {
+/** Returns sentences that say why a usable model's error is missing or incomplete. */
+export function modelWarnings({ steps, overlap }: LocalModel): string[] {
   const unmeasured = steps.filter((step) => step.isUnmeasured && stepFault(step) === undefined);
-  const flattering = errorMedianPx === undefined ? undefined : overlapWarning(overlap);
+  const withheld = overlapWarning(overlap);
   return [
     ...unmeasured.map(({ type }) =>
       `${steps.length > 1 ? `Its ${type} model` : "It"} has no metrics. ${UNMEASURED_REASON}`
     ),
-    ...flattering === undefined ? [] : [flattering],
+    ...withheld === undefined ? [] : [withheld],
     ...steps.flatMap(({ type, missedSets }) =>
       missedFilesWarnings(missedSets, steps.length > 1 ? `Its ${type} model's error` : "Its error")
     ),

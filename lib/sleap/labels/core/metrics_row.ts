@@ -75,6 +75,6 @@ export interface ModelMetrics extends ValidationFigures {
   readonly all_sets?: TotalFigures;
   /** The model's figures on all the test labels of its configuration, if it has any. */
   readonly test?: Accuracy;
-  /** Why the model has no metrics, if that is known. */
-  readonly missing_reason?: "not_evaluated" | "old_sleap_nn";
+  /** Why the model has no metrics, if that is known. Those on learnt frames are withheld. */
+  readonly missing_reason?: "not_evaluated" | "old_sleap_nn" | "validation_overlap";
 }

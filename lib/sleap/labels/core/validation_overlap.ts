@@ -36,16 +36,16 @@ export function worstOverlap(overlaps: readonly Overlap[]): Overlap {
   return overlapSchema.options.findLast((overlap) => overlaps.includes(overlap)) ?? "none";
 }
 
-/** Returns the sentence that goes with a model's figures, or `undefined` if they can be trusted. */
+/** Returns why a model's validation figures are withheld, or `undefined` if they can be trusted. */
 export function overlapWarning(overlap: Overlap): string | undefined {
+  const advice = "To measure it, run `sleap-rtc track --only user` on labels that it has not seen.";
   switch (overlap) {
     case "none":
       return undefined;
     case "some":
-      return "It was trained on some of its validation frames, so its figures are too good.";
+      return `It was trained on some of its validation frames, so they cannot measure it. ${advice}`;
     case "unknown":
-      return "Its figures may be too good, because it started from a checkpoint that may have " +
-        "been trained on its validation frames.";
+      return `It may have been trained on its validation frames, so they cannot measure it. ${advice}`;
     default:
       return overlap satisfies never;
   }
