@@ -1,4 +1,4 @@
-/** Lets a plain HTTP server also answer TLS on its port, by the first byte of each connection. */
+/** Lets a plain HTTP server also answer TLS on its port, by the first bytes of each connection. */
 
 import type { Buffer } from "node:buffer";
 import type { Server } from "node:http";
@@ -9,6 +9,8 @@ import type { IdleTimeout } from "../guard/idle_timeout.ts";
 
 /** The type of a TLS handshake record (RFC 8446 section 5.1). No HTTP request begins with it. */
 const HANDSHAKE_RECORD = 22;
+/** The second byte of every record. It recognizes one whose first is damaged, which must not get a plain answer. */
+const RECORD_VERSION = 3;
 
 /**
  * Takes over the new connections of `server`, and passes each on once it is plain or decrypted. Call
@@ -44,7 +46,7 @@ export function answerTlsToo(server: Server, options: TlsOptions, idleTimeout: I
       connection.off("end", drop).pause().unshift(first);
       // Both servers read the socket directly, and fetch the bytes that were put back a tick later.
       // Deno reads on without a tick in between, so a second packet would overtake the first.
-      nextTick(passOn, connection, first[0] === HANDSHAKE_RECORD);
+      nextTick(passOn, connection, first[0] === HANDSHAKE_RECORD || first[1] === RECORD_VERSION);
     });
   });
 }

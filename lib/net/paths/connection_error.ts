@@ -5,12 +5,17 @@ import { type PeerCertificate, TLSSocket } from "node:tls";
 import { SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { onDeadline } from "../../os/deadline.ts";
-import { isPortCertificate } from "../../os/tls/opportunistic_tls.ts";
+import { HandshakeClosed, isPortCertificate } from "../../os/tls/opportunistic_tls.ts";
 import { ProxyError } from "./proxy_tunnel.ts";
 import { ReverseProxyError } from "./reverse_proxy.ts";
-import { connectionOptions, type ServerAddress } from "./server_connection.ts";
+import {
+  connectionOptions,
+  PLAIN_SERVER_VARIABLE,
+  requestServer,
+  type ServerAddress,
+} from "./server_connection.ts";
 
-/** For a second connection that reads a rejected certificate. */
+/** For a further connection that finds out what is wrong. */
 const INSPECT_MS = 3 * SECOND_MS;
 /** The codes of OpenSSL's certificate checks. */
 const CERTIFICATE_CODE = /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$/;
@@ -34,6 +39,7 @@ export async function explainConnectionError(
 ): Promise<ConnectionProblem | undefined> {
   if (error instanceof ProxyError) return { reason: error.message, next: proxyAdvice(error) };
   if (error instanceof ReverseProxyError) return { reason: error.message, next: error.next };
+  if (error instanceof HandshakeClosed) return await explainClosedHandshake(address, signal);
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   if (code === "ERR_SSL_WRONG_VERSION_NUMBER") {
     return {
@@ -52,6 +58,27 @@ export async function explainConnectionError(
   const certificate = await readCertificate(address, signal);
   const { reason, next } = certificateProblem(code, certificate, address.authority !== undefined);
   return { reason: `it sent ${reason}`, next };
+}
+
+/** A server that is busy closes connections too, so only plain requests may be getting through. */
+async function explainClosedHandshake(
+  address: ServerAddress,
+  ended: AbortSignal,
+): Promise<ConnectionProblem | undefined> {
+  const signal = AbortSignal.any([ended, AbortSignal.timeout(INSPECT_MS)]);
+  const request = { path: "/health", signal };
+  const [plain] = await Promise.allSettled([requestServer(address, { ...request, isPlain: true })]);
+  if (plain.status === "rejected" || plain.value.status !== 200) return undefined;
+  const [secure] = await Promise.allSettled([requestServer(address, request)]);
+  if (secure.status === "fulfilled" || !(secure.reason instanceof HandshakeClosed)) {
+    return undefined;
+  }
+  return {
+    reason: "it answers plain HTTP, but closes each connection that offers encryption",
+    next:
+      "ask its administrator for an https:// address, or connect without encryption by setting " +
+      `${PLAIN_SERVER_VARIABLE}=${new URL(address.server).origin}`,
+  };
 }
 
 /** Describes the error with which macOS 15 and later keep a program off the local network. */

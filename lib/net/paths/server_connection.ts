@@ -4,7 +4,12 @@ import { Buffer } from "node:buffer";
 import { type IncomingHttpHeaders, type IncomingMessage, request as plainRequest } from "node:http";
 import { request as secureRequest, type RequestOptions } from "node:https";
 import { isIP, Socket } from "node:net";
-import { connect as connectTls, type ConnectionOptions, rootCertificates } from "node:tls";
+import {
+  connect as connectTls,
+  type ConnectionOptions,
+  rootCertificates,
+  TLSSocket,
+} from "node:tls";
 import { Failure } from "../../base/failure.ts";
 import { CAN_TAKE_OVER_SOCKETS, connectPreferringTls } from "../../os/tls/opportunistic_tls.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
@@ -17,6 +22,15 @@ import { connectTcp } from "./tcp_connection.ts";
 const RESPONSE_BYTES_MAX = 1024 * 1024;
 /** The statuses with which a proxy says that it offers no tunnel, or none to this port. */
 const NO_TUNNEL_STATUSES: readonly (number | undefined)[] = [400, 403, 404, 405, 501];
+
+/** Names the one `http://` server that gets no offer of TLS. */
+export const PLAIN_SERVER_VARIABLE = "SLEAP_RTC_PLAIN_SERVER";
+
+/**
+ * The origins that have refused TLS. A proxy logs each offer as a bad request, and a tool such as
+ * fail2ban bans an address after a few.
+ */
+const plainOrigins = new Set<string>();
 
 /** A signaling server's URL, and a CA to trust for it, as PEM. */
 export interface ServerAddress {
@@ -71,7 +85,7 @@ export function connectionOptions(
   const trust = authority === undefined ? tls : { ...tls, ca: [authority, ...rootCertificates] };
   const isDirect = proxy === undefined && isIP(target.host) !== 0;
   if (isDirect && (isSecure || !CAN_TAKE_OVER_SOCKETS)) return trust;
-  if (!isSecure) return connectWith(isPlain ? open : () => connectPreferringTls(open, signal));
+  if (!isSecure) return connectWith(isPlain ? open : () => connectToHttp(url, open, signal));
   return connectWith(async () =>
     connectTls({ ...tlsName(target.host), ...trust, socket: await open() })
   );
@@ -96,6 +110,24 @@ export async function requestServer(
     const hasNoTunnel = error instanceof ProxyError && NO_TUNNEL_STATUSES.includes(error.status);
     if (proxy === undefined || !hasNoTunnel || server.startsWith("https:")) throw error;
     return await forward(server, request, proxy);
+  }
+}
+
+async function connectToHttp(
+  { origin }: URL,
+  open: () => Promise<Socket>,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const isChosen = URL.parse(Deno.env.get(PLAIN_SERVER_VARIABLE) ?? "")?.origin === origin;
+  try {
+    if (isChosen || plainOrigins.has(origin)) return await open();
+    const socket = await connectPreferringTls(open, signal);
+    if (!(socket instanceof TLSSocket)) plainOrigins.add(origin);
+    return socket;
+  } catch (error) {
+    // A server that was down may come back with TLS.
+    plainOrigins.delete(origin);
+    throw error;
   }
 }
 

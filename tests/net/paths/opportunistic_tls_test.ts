@@ -36,9 +36,9 @@ class Front implements AsyncDisposable {
     });
   }
 
-  static async open(serve: (socket: Socket, front: Front) => void): Promise<Front> {
+  static async open(serve: (socket: Socket, front: Front) => void, port = 0): Promise<Front> {
     const front = new Front(serve);
-    await once(front.#server.listen(0, "127.0.0.1"), "listening");
+    await once(front.#server.listen(port, "127.0.0.1"), "listening");
     return front;
   }
 
@@ -46,12 +46,13 @@ class Front implements AsyncDisposable {
     return `http://localhost:${portOf(this.#server)}`;
   }
 
-  /** Connects `socket` to a port of this computer. */
-  pass(socket: Socket, port: number): void {
+  /** Connects `socket` to a port of this computer, and returns the connection to that. */
+  pass(socket: Socket, port: number): Socket {
     const far = this.#track(connect(port, "127.0.0.1"));
     this.record(socket);
     this.record(far);
     socket.pipe(far).pipe(socket);
+    return far;
   }
 
   record(socket: Socket): Socket {
@@ -154,17 +155,29 @@ Deno.test("a relay's ticket is unreadable between the servers of a cluster", asy
   doesNotMatch(between.heard, /admit-one|relay/);
 });
 
-Deno.test("a plain server is used at once, and encrypted as soon as it is upgraded", async () => {
+Deno.test("a plain server is used at once, and is offered TLS only once", async () => {
   const old = createHttpServer((_, response) => response.end("plain"));
   await once(old.listen(0, "127.0.0.1"), "listening");
-  await using upgraded = await ownPort();
-  let port = portOf(old);
-  await using front = await Front.open((socket, front) => front.pass(socket, port));
-  equal(await ask(front.url), "plain");
+  await using front = await Front.open((socket, front) => front.pass(socket, portOf(old)));
+  for (let round = 0; round < 3; round++) equal(await ask(front.url), "plain");
+  equal(front.connections, 2 + 3);
   await once(old.close(), "close");
-  port = Number(new URL(upgraded.url).port);
-  front.heard = "";
-  equal(await ask(front.url), "ours");
+});
+
+Deno.test("a plain server that was down is offered TLS again", async () => {
+  const old = createHttpServer((_, response) => response.end("plain"));
+  await once(old.listen(0, "127.0.0.1"), "listening");
+  const port = portOf(old);
+  const url = `http://127.0.0.1:${port}`;
+  equal(await ask(url), "plain");
+  await once(old.close(), "close");
+  await rejects(ask(url));
+  await using upgraded = await ownPort();
+  await using front = await Front.open(
+    (socket, front) => front.pass(socket, Number(new URL(upgraded.url).port)),
+    port,
+  );
+  equal(await ask(url), "ours");
   doesNotMatch(front.heard, /secret/);
 });
 
@@ -186,7 +199,7 @@ Deno.test("another's certificate is never accepted unverified at an http:// addr
   await once(foreign.listen(0, "127.0.0.1"), "listening");
   {
     await using front = await Front.open((socket, front) => {
-      if (front.connections === 1) front.pass(socket, portOf(foreign));
+      if (front.connections <= 2) front.pass(socket, portOf(foreign));
       else socket.once("data", () => socket.end(PLAIN_ANSWER));
     });
     equal(await ask(front.url), "plain");
@@ -194,7 +207,7 @@ Deno.test("another's certificate is never accepted unverified at an http:// addr
   await once(foreign.close(), "close");
 });
 
-Deno.test("a closed or silent connection never leads to a plain one", async () => {
+Deno.test("a closed or silent connection does not lead to a plain one", async () => {
   await using closing = await Front.open((socket) => socket.once("data", () => socket.destroy()));
   await rejects(ask(closing.url));
   await using silent = await Front.open((socket, front) => front.record(socket));
@@ -215,12 +228,11 @@ Deno.test("an alert leads to a plain connection only if it refuses the offer", a
     await using front = await Front.open((socket, { connections }) =>
       socket.once(
         "data",
-        () =>
-          socket.end(connections === 1 ? Uint8Array.of(21, 3, 3, 0, 2, 2, alert) : PLAIN_ANSWER),
+        () => socket.end(connections <= 2 ? Uint8Array.of(21, 3, 3, 0, 2, 2, alert) : PLAIN_ANSWER),
       )
     );
     const [outcome] = await Promise.allSettled([ask(front.url)]);
-    equal(front.connections, outcome.status === "fulfilled" ? 2 : 1);
+    equal(front.connections, outcome.status === "fulfilled" ? 3 : 1);
     if (outcome.status === "fulfilled") plain.push(alert);
   }
   deepEqual(plain, refusing);
@@ -239,6 +251,59 @@ Deno.test("a handshake that reaches our own port damaged does not lead to a plai
   await rejects(ask(front.url), /alert/);
   doesNotMatch(front.heard, /secret/);
 });
+
+for (const side of ["client", "server"]) {
+  Deno.test(`a flipped bit in the ${side}'s first record header does not lead to a plain connection`, async () => {
+    await using port = await ownPort();
+    for (let bit = 0; bit < 3 * 8; bit++) {
+      const flip = (socket: Socket) =>
+        socket.prependOnceListener("data", (data: Buffer) => {
+          data.writeUInt8(data.readUInt8(bit >> 3) ^ 1 << bit % 8, bit >> 3);
+        });
+      await using front = await Front.open((socket, front) => {
+        const far = front.pass(socket, Number(new URL(port.url).port));
+        flip(side === "client" ? socket : far);
+      });
+      await Promise.allSettled([ask(front.url)]);
+      doesNotMatch(front.heard, /secret/, `Bit ${bit}`);
+    }
+  });
+}
+
+Deno.test("a refusal that a second connection does not confirm leads to an encrypted one", async () => {
+  await using port = await ownPort();
+  for (
+    const refusal of ["HTTP/1.1 400 Bad Request\r\n\r\n", Uint8Array.of(21, 3, 3, 0, 2, 2, 40)]
+  ) {
+    await using front = await Front.open((socket, front) => {
+      if (front.connections === 1) socket.once("data", () => socket.end(refusal));
+      else front.pass(socket, Number(new URL(port.url).port));
+    });
+    equal(await ask(front.url), "ours");
+    doesNotMatch(front.heard, /secret/);
+  }
+});
+
+Deno.test("the error about a proxy that drops TLS names the variable that gets through it", () =>
+  SignalingLab.with(async (lab) => {
+    await using front = await Front.open((socket, front) =>
+      socket.once("data", (data: Buffer) => {
+        if (data[0] === 22) return void socket.end();
+        socket.pause().unshift(data);
+        front.pass(socket, Number(new URL(lab.room.server).port));
+      })
+    );
+    const io = fakeIo({ env: { SLEAP_RTC_HOME: "plain-home" } });
+    const create = () => enter(["create-room", "--server", front.url], io);
+    using cleanup = new DisposableStack();
+    cleanup.defer(() => Deno.env.delete("SLEAP_RTC_PLAIN_SERVER"));
+    Deno.env.set("SLEAP_RTC_PLAIN_SERVER", "http://another:8080");
+    equal(await create(), 4);
+    const [, advised = ""] = /SLEAP_RTC_PLAIN_SERVER=(\S+)/.exec(io.errLines.join("\n")) ?? [];
+    equal(advised, front.url);
+    Deno.env.set("SLEAP_RTC_PLAIN_SERVER", advised);
+    equal(await create(), 0);
+  }));
 
 Deno.test("an https:// address does not accept a certificate that the server has made", async () => {
   await using port = await ownPort();
