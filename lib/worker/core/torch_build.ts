@@ -3,8 +3,8 @@
  * limit it too, because each CUDA version drops old architectures and adds new ones.
  *
  * The tables follow PyTorch's CUDA support matrix (RELEASE.md) and NVIDIA's minor version
- * compatibility. Each CUDA build is pinned to a release whose Linux x64 wheel on PyPI is that build,
- * so that a PyPI mirror is all that such a machine needs.
+ * compatibility. Each CUDA build has a release whose Linux x64 wheel on PyPI is that build, so that
+ * a PyPI mirror is all that such a machine needs.
  */
 
 import { GIGABYTE } from "../../base/quantity.ts";
@@ -45,6 +45,8 @@ export interface TorchSource {
   readonly requirement: string;
   /** The approximate size of the whole installation. */
   readonly bytes: number;
+  /** Whether it is older than {@linkcode SAFE_TORCH}. */
+  readonly isUnsafe?: boolean;
 }
 
 interface BuildInfo {
@@ -56,9 +58,13 @@ interface BuildInfo {
   readonly excluded?: readonly string[];
   /** The systems on which PyPI's wheel is this build. */
   readonly onPypi: readonly WheelSystem[];
+  /** An older release whose Linux x64 wheel on PyPI is this build, as the last resort. */
+  readonly olderOnPypi?: string;
 }
 
 const NEWEST_TORCH = "2.16.0";
+/** Before this release, a checkpoint can corrupt memory although only its weights are loaded (CVE-2026-24747). */
+export const SAFE_TORCH = "2.10.0";
 const TURING_TO_HOPPER = ["7.5", "8.0", "9.0"];
 const BLACKWELL = ["10.0", "12.0"];
 /** Before CUDA 13.2, it needs kernels of its own, which only NVIDIA's builds have. */
@@ -90,10 +96,11 @@ const BUILDS: Readonly<Record<TorchBuild, BuildInfo>> = {
     onPypi: ["linux-x86_64"],
   },
   cu126: {
-    torch: "2.7.1",
+    torch: SAFE_TORCH,
     driverMin: 525,
     kernels: onX64(["5.0", "6.0", "7.0", ...TURING_TO_HOPPER]),
-    onPypi: ["linux-x86_64"],
+    onPypi: [],
+    olderOnPypi: "2.7.1",
   },
   mps: {
     torch: NEWEST_TORCH,
@@ -183,7 +190,7 @@ function isKernelFor(kernel: string, capability: string): boolean {
  * the machine's may mirror the build. For the CPU, any build works, and the others are only larger.
  */
 export function torchSources(system: WheelSystem, build: TorchBuild): TorchSource[] {
-  const { torch, onPypi } = BUILDS[build];
+  const { torch, onPypi, olderOnPypi } = BUILDS[build];
   const bytes = isCudaBuild(build) ? CUDA_BYTES : PLAIN_BYTES;
   const requirement = `torch==${torch}`;
   if (onPypi.includes(system)) return [{ index: "machine", requirement, bytes }];
@@ -194,6 +201,9 @@ export function torchSources(system: WheelSystem, build: TorchBuild): TorchSourc
       requirement: build === "cpu" ? requirement : `${requirement}+${build}`,
       bytes: CUDA_BYTES,
     },
+    ...olderOnPypi !== undefined && system === "linux-x86_64"
+      ? [{ index: "machine" as const, requirement: `torch==${olderOnPypi}`, bytes, isUnsafe: true }]
+      : [],
   ];
 }
 

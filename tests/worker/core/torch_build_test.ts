@@ -76,7 +76,15 @@ for (const [system, capabilities, driver, build] of arm) {
 Deno.test("a CUDA build never has a source that could supply another build", () => {
   const sources = (...args: Parameters<typeof torchSources>) =>
     torchSources(...args).map(({ index, requirement }) => `${index} ${requirement}`);
-  deepEqual(sources("linux-x86_64", "cu126"), ["machine torch==2.7.1"]);
+  deepEqual(sources("linux-x86_64", "cu126"), [
+    "pytorch torch==2.10.0",
+    "machine torch==2.10.0+cu126",
+    "machine torch==2.7.1",
+  ]);
+  deepEqual(sources("windows-x86_64", "cu126"), [
+    "pytorch torch==2.10.0",
+    "machine torch==2.10.0+cu126",
+  ]);
   deepEqual(sources("darwin-aarch64", "mps"), ["machine torch==2.16.0"]);
   deepEqual(sources("windows-x86_64", "cpu"), ["machine torch==2.16.0"]);
   deepEqual(sources("linux-x86_64", "cpu"), ["pytorch torch==2.16.0", "machine torch==2.16.0"]);
