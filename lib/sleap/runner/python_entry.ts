@@ -25,10 +25,14 @@ type WorkerProgram = ProgramIn<keyof typeof WORKER_FILES>;
  *
  * `python -m` would import from the working directory first, where a job's files could shadow modules.
  * Here the package takes that directory's place in the import path.
+ *
+ * Without a buffer, `print` writes a text and its line break separately. The forks of a program share
+ * its pipes, so each line must be one write.
  */
 export function programArgs(program: WorkerProgram): string[] {
   const lines = [
     "import os, sys",
+    "for stream in sys.__stdout__, sys.__stderr__: stream.reconfigure(line_buffering=True, write_through=False)",
     `sys.path = [os.environ["${PACKAGE_VARIABLE}"], *filter(None, sys.path)]`,
     `from ${PACKAGE_NAME}.programs.${program} import main`,
     "main(*sys.argv[1:])",
