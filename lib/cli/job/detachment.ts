@@ -7,13 +7,20 @@ import type { SubmissionEvent } from "../../remote/run/event.ts";
 import { jsonText } from "../../text/terminal_text.ts";
 import type { JobMilestone, Writers } from "../terminal/io.ts";
 
+/** A worker starts a job as soon as it has the inputs, even if the link fails at that moment. */
+const UPLOAD_ADVICE = {
+  partial: "The worker keeps the partial upload for one day. Run the same command to resume it.",
+  complete:
+    "The upload is complete, so the job may be running. Run the same command to continue with it.",
+} as const;
+
 /** One job's state, as seen by the command that follows it. */
 export class Detachment {
   readonly #isSubmitter: boolean;
   #jobId: JobId | undefined;
   #state: "before" | "waiting" | "running" | "trained" = "before";
-  /** Whether inputs have been uploaded for a job that has not yet started or been handed over. */
-  #hasUploaded = false;
+  /** How far the upload of a job is, until the job is known to have started or been handed over. */
+  #upload: "none" | "partial" | "complete" = "none";
   /** Whether the job has lost its worker, and only this command can restart it. */
   #isStranded = false;
 
@@ -37,8 +44,11 @@ export class Detachment {
   watch(event: SubmissionEvent): void {
     if (event.type === "moving") this.#isStranded = event.keeper === undefined;
     if (event.type === "started") this.#isStranded = false;
-    if (event.type === "uploaded") this.#hasUploaded = event.bytes > 0;
-    if (event.type === "started" || event.type === "handed_over") this.#hasUploaded = false;
+    if (event.type === "uploaded") {
+      const begun = event.bytes < event.bytesMax ? "partial" : "complete";
+      this.#upload = event.bytes > 0 ? begun : "none";
+    }
+    if (event.type === "started" || event.type === "handed_over") this.#upload = "none";
     if ((event.type === "waiting" || event.type === "handed_over") && this.#state === "before") {
       this.#jobId = event.jobId;
       this.#state = "waiting";
@@ -61,7 +71,7 @@ export class Detachment {
         : "The job has no worker now. To restart it";
       return io.err(`${advice}: sleap-rtc follow ${jobId && jobOfRunId(jobId)}`);
     }
-    if (this.#hasUploaded && !isFinal(error)) return printUploadKept(io);
+    if (this.#upload !== "none" && !isFinal(error)) return io.err(UPLOAD_ADVICE[this.#upload]);
     if (jobId === undefined || this.#state === "before") return;
     if (hasFailed(error)) return printFailed(jobId, error, isJson, io);
     if (isFinal(error)) return;
@@ -97,13 +107,6 @@ function printLeftQueue(jobId: JobId, isJson: boolean, io: Writers): void {
   if (isJson) io.out(jsonText({ event: "left_queue", job_id: jobId }));
   io.err(
     "The job was removed from the queue. To queue it and leave, run the same command with --detach.",
-  );
-}
-
-/** Reassures the user that a long upload is not lost. */
-function printUploadKept(io: Writers): void {
-  io.err(
-    "The worker keeps the partial upload for one day. Run the same command to resume it.",
   );
 }
 

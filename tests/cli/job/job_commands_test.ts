@@ -176,6 +176,7 @@ Deno.test("an interrupted upload prints that it can be resumed", () => {
   };
   match(hints(5, "SIGINT"), /^The worker keeps the partial upload for one day\. Run the same/);
   match(hints(5, new Failure("worker_lost", "x")), /^The worker keeps the partial upload/);
+  match(hints(10, new Failure("worker_lost", "x")), /^The upload is complete, so the job may be/);
   equal(hints(0, "SIGINT"), "");
   equal(hints(5, new Failure("job_refused", "x")), "");
   match(hints(5, "SIGINT", [STARTED]), /^The job is still running/);
