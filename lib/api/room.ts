@@ -67,7 +67,11 @@ import {
   requestOfInput,
   tellKeeping,
 } from "../client/submit/prepared_plan.ts";
-import { findRepeatedJob, type RepetitionRules } from "../client/submit/repeated_command.ts";
+import {
+  type RepetitionRules,
+  type SubmissionTurn,
+  takeSubmissionTurn,
+} from "../client/submit/repeated_command.ts";
 import type { TableJob, TableOutcome } from "../client/tables/export_contract.ts";
 import { type JobQuery, listJobs } from "../client/tasks/job_listing.ts";
 import { listJobRows, type RowQuery } from "../client/tasks/cached_listing.ts";
@@ -308,12 +312,12 @@ export class Room implements PublicRoom {
   }
 
   /**
-   * Returns the open job that the same command has submitted, if the plan is to continue it.
+   * Waits while the same command is being submitted, and finds its open job. Pass the turn to `prepare`.
    *
    * @throws {Failure} If the room is unreachable.
    */
-  repeatedJob(plan: JobPlan, rules: RepetitionRules): Promise<JobId | undefined> {
-    return findRepeatedJob(plan, this.#connection, rules);
+  submissionTurn(plan: JobPlan, rules: RepetitionRules): Promise<SubmissionTurn> {
+    return takeSubmissionTurn(plan, this.#connection, rules);
   }
 
   /**
@@ -410,8 +414,8 @@ export class Room implements PublicRoom {
   async submit(description: JobDescription): Promise<Job & SubmittedJob> {
     this.options.signal.throwIfAborted();
     await using plan = await this.#planner.job(description);
-    const repeats = await this.repeatedJob(plan, { allowsSecond: true });
-    await using prepared = await this.prepare(plan, { repeats });
+    using turn = await this.submissionTurn(plan, { allowsSecond: true });
+    await using prepared = await this.prepare(plan, { turn });
     const { jobId, handOver, batch } = await this.newJob(prepared).detach({
       watch: ({ event }) => event.type === "note" && this.#planner.context.tell(event.note),
     });

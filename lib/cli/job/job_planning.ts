@@ -42,14 +42,14 @@ export function sendPlanned(
     : !!plan.job.videos?.length;
   return withRoom({ ...flags, keepsRights }, io, async (room) => {
     const allowsSecond = flags.json || flags.isRerun === true || io.detacher !== undefined;
-    const repeats = flags.dryRun ? undefined : await room.repeatedJob(plan, { allowsSecond });
+    using turn = flags.dryRun ? undefined : await room.submissionTurn(plan, { allowsSecond });
     // The folder may have the results that the job has begun to save, completes or replaces.
-    const mayHaveResults = repeats !== undefined ||
+    const mayHaveResults = turn?.repeats !== undefined ||
       description?.kind === "track" && (description.resume || description.replace);
     if (!plan.isBatch && !flags.dryRun && !mayHaveResults && description?.output !== undefined) {
       await requireNewFolder(description.output);
     }
-    await using prepared = await room.prepare(plan, { isDryRun: flags.dryRun, repeats });
+    await using prepared = await room.prepare(plan, { isDryRun: flags.dryRun, turn });
     // A batch packs each video's frames when its turn comes.
     if (!plan.isBatch) await dropPermissions();
     const answer = flags.dryRun ? await room.dryRun(prepared) : undefined;

@@ -1,4 +1,4 @@
-/** Keeps two commands on this computer from submitting the same new videos or exports at once. */
+/** Keeps two commands on this computer from submitting the same job, videos or exports at once. */
 
 import { join, resolve } from "node:path";
 import { CACHE_FOLDER } from "../../files/stamped_cache.ts";

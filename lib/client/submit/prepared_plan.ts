@@ -4,7 +4,6 @@
  */
 
 import { basename } from "node:path";
-import type { JobId } from "../../base/id.ts";
 import { type NoteListener, tellAll } from "../../base/note.ts";
 import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -40,6 +39,7 @@ import {
 import { replacementNotes } from "./replacement_plan.ts";
 import { prepareReplacement, type SingleReplacement } from "./single_replacement.ts";
 import { resumeSingle, withStoppedFrames } from "./stopped_predictions.ts";
+import type { SubmissionTurn } from "./repeated_command.ts";
 import { askWorkerVideoDigest } from "./worker_video_digest.ts";
 
 /** A request, whose temporary files are removed when it is disposed of. */
@@ -52,6 +52,8 @@ interface PreparedSingle extends PreparedRequest, SingleReplacement {
   /** Absent if the job cannot be run again. */
   readonly description: JobDescription | undefined;
   readonly videos?: undefined;
+  /** Keeps the same command waiting until this job is recorded. */
+  readonly lock?: Disposable | undefined;
 }
 
 /** A batch. The request of each video is built when its turn comes. */
@@ -78,8 +80,8 @@ export function planOfRequest(request: JobRequest): PreparedSingle {
 /** How a plan is prepared. */
 export interface PrepareOptions {
   readonly isDryRun?: boolean;
-  /** The open job that the same command has submitted. Nothing is then prepared for an upload. */
-  readonly repeats?: JobId | undefined;
+  /** If it repeats an open job, nothing is prepared for an upload. */
+  readonly turn?: SubmissionTurn | undefined;
 }
 
 /**
@@ -90,7 +92,7 @@ export interface PrepareOptions {
 export async function preparePlan(
   plan: JobPlan,
   connection: RoomConnection,
-  { isDryRun = false, repeats }: PrepareOptions = {},
+  { isDryRun = false, turn }: PrepareOptions = {},
 ): Promise<PreparedPlan> {
   if (plan.isBatch) {
     using locking = new DisposableStack();
@@ -106,6 +108,7 @@ export async function preparePlan(
   }
   const { job, place, context, options, earlyDigest, description } = plan;
   const given = { ...context, earlyDigest, ...place, isDryRun };
+  const repeats = turn?.repeats;
   if (repeats !== undefined) {
     context.tell(
       `The same command has already submitted ${repeats}, so it continues with that job. ` +
@@ -131,11 +134,20 @@ export async function preparePlan(
     ? await resumeSingle(replacement.request, connection, context.tell)
     : replacement.request;
   const notes = replacementNotes([{ file: job.packagePath, trackings }], isDryRun);
-  if (continues !== undefined) notes.push(`The same command has already submitted ${continues}.`);
+  if (continues !== undefined) {
+    notes.push(`The same command has already submitted ${continues}.`);
+    turn?.[Symbol.dispose]();
+  }
   for (const note of notes) context.tell(note);
   const kept = made.move();
   const dispose = () => kept.disposeAsync();
-  return { ...replacement, request: resumed, description, [Symbol.asyncDispose]: dispose };
+  return {
+    ...replacement,
+    request: resumed,
+    description,
+    lock: turn,
+    [Symbol.asyncDispose]: dispose,
+  };
 }
 
 /** Names the editable inputs that are too large for workers to copy from their mount. */

@@ -18,6 +18,7 @@ import { isStored } from "../tasks/hand_over.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import { isShard, taskIds } from "../tasks/task_traits.ts";
+import { waitForLock } from "./batch_lock.ts";
 import { askWorkerVideoDigest } from "./worker_video_digest.ts";
 
 /** Who submits a plan. */
@@ -29,13 +30,44 @@ export interface RepetitionRules {
   readonly allowsSecond: boolean;
 }
 
+/** A plan's turn to be submitted. Disposing of it lets the same command in another terminal go on. */
+export interface SubmissionTurn extends Disposable {
+  /** The open job that the same command has submitted. */
+  readonly repeats: JobId | undefined;
+}
+
+/**
+ * Waits while the same command is being submitted, and then looks for its job. A job is recorded only
+ * once its inputs are hashed, which can take minutes.
+ *
+ * @throws {Failure} If the room is unreachable, and the same job may be open.
+ */
+export async function takeSubmissionTurn(
+  plan: JobPlan,
+  connection: RoomConnection,
+  rules: RepetitionRules,
+): Promise<SubmissionTurn> {
+  using held = new DisposableStack();
+  const { description } = plan;
+  const isUnique = !rules.allowsSecond || description?.output !== undefined;
+  if (!plan.isBatch && description !== undefined && isUnique) {
+    const tell = () =>
+      plan.context.tell("Waiting until another command has submitted the same job");
+    const name = JSON.stringify(withAbsolutePaths(description));
+    held.use(await waitForLock([name], connection.options, tell));
+  }
+  const repeats = await findRepeatedJob(plan, connection, rules);
+  if (repeats !== undefined) return Object.assign(new DisposableStack(), { repeats });
+  return Object.assign(held.move(), { repeats });
+}
+
 /**
  * Returns the open job that a plan continues instead of being submitted, if any. A batch and
  * `--replace` compare their results too, and so find their earlier work themselves.
  *
  * @throws {Failure} If the room is unreachable, and the same job may be open.
  */
-export async function findRepeatedJob(
+async function findRepeatedJob(
   plan: JobPlan,
   connection: RoomConnection,
   { allowsSecond }: RepetitionRules,

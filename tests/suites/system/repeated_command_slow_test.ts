@@ -40,14 +40,15 @@ Deno.test("e2e: the same command follows its open job, unless a program or the f
     const resumed = await endsWith(track(c, "--json"), 0, HANG_MS);
     match(resumed.stderr, new RegExp(`already submitted ${abandoned}`));
 
-    // So does one with an output folder, also after the job has started.
+    // So does one with an output folder, also if both begin at once, and the job then starts.
     await Deno.writeTextFile(scene.hold, "");
     const named = ["--json", "--output", join(stage.folder, "out")];
     const first = track(a, ...named);
-    const running = await jobAt(first, "started");
-    await kill(first);
     const second = track(a, ...named);
+    const running = await jobAt(first, "started", "waiting");
     equal(await jobAt(second, "started", "waiting"), running);
+    await Promise.race([first, second].map((command) => jobAt(command, "started")));
+    await kill(first);
 
     // Otherwise a program gets another job, and a person the newest one.
     const ids: string[] = [];
