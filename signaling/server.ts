@@ -70,7 +70,7 @@ function openPort(
   const { limits, log, meter } = services;
   const legacy = hasLegacyRooms ? legacyRoutes(sockets.legacy) : undefined;
   const rooms = sockets.hub;
-  const access = { publicUrl, metricsToken, isProxied };
+  const access = { publicUrl, metricsToken };
   const app = createApp({ ...services, ...access, rooms, legacy, metrics: meter });
   const connectionsMax = connectionsWithin(raiseOpenFileLimit(), limits.connectionsMax);
   if (connectionsMax < limits.connectionsMax) {

@@ -26,7 +26,7 @@ export interface SignalingOptions {
   readonly tls?: Tls | undefined;
   /** The server's external URL, if it differs from the listening address. */
   readonly publicUrl?: string | undefined;
-  /** The bearer token for `/metrics`. Without a proxy or `publicUrl`, requests from this machine need none. */
+  /** The bearer token for `/metrics`. Without it, nobody can read them. */
   readonly metricsToken?: string | undefined;
   /** Whether the server is behind a trusted proxy, whose `X-Forwarded-For` header it uses. */
   readonly isProxied?: boolean;

@@ -2,15 +2,16 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
+import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
+import { path } from "@optique/run/valueparser";
 import { runLoad } from "../load/server_load.ts";
 import { defineCommand } from "./command/command.ts";
 import type { MemoryReport } from "../load/memory_curve.ts";
 import { secondsValue } from "./option/duration_value.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
-import { addressOf } from "./option/signal_option.ts";
+import { addressOf, metricsTokenOf } from "./option/signal_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { toggle } from "./terminal/toggle.ts";
@@ -45,6 +46,9 @@ const parser = merge(
       }),
       1,
     ),
+    metricsTokenFile: optional(option("--metrics-token-file", path({ metavar: "FILE" }), {
+      description: message`The server's file of that name, which is needed to measure its memory`,
+    })),
     isOwn: toggle(
       "--yes-i-own-this-server",
       message`Required if the server is not on this computer`,
@@ -58,11 +62,11 @@ export const benchServerCommand = defineCommand({
   examples: [
     "sleap-rtc bench-server http://127.0.0.1:8080",
     "sleap-rtc bench-server http://127.0.0.1:8080 --rooms 20 --seconds 10 --json",
-    "sleap-rtc bench-server http://127.0.0.1:8080 --seconds 900 --churn 2 --json",
+    "sleap-rtc bench-server http://127.0.0.1:8080 --seconds 900 --metrics-token-file token",
   ],
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
-  async run({ isOwn, json, ...flags }, io) {
+  async run({ isOwn, json, metricsTokenFile, ...flags }, io) {
     const server = addressOf("the server", flags.server);
     if (!isOwn && !isLoopback(server)) {
       throw new UsageError(
@@ -70,13 +74,18 @@ export const benchServerCommand = defineCommand({
           "If it is your server, add --yes-i-own-this-server.",
       );
     }
+    const metricsToken = await metricsTokenOf(metricsTokenFile);
     using log = await openLog(flags, io, "warning");
     const { rooms, workers, seconds, churnPercent } = flags;
     io.err(`${rooms} rooms of ${workers} workers at ${server}, ${seconds} s`);
     const onMemory = (afterSeconds: number, memoryMb: number) =>
       io.err(`After ${afterSeconds} s, the server uses ${Math.round(memoryMb)} MB of memory`);
     const signal = io.interruption();
-    const { numbers, memory } = await runLoad({ ...flags, server, onMemory, signal, log });
+    const load = { ...flags, server, metricsToken, onMemory, signal, log };
+    const { numbers, memory } = await runLoad(load);
+    if (memory.curve_mb.length === 0) {
+      io.err("The server's memory was not measured. Give both commands one --metrics-token-file.");
+    }
     const report = { rooms, workers, seconds, churn_percent: churnPercent, ...numbers };
     if (json) io.out(JSON.stringify({ ...report, memory }));
     else for (const line of reportLines(report, memory)) io.out(line);

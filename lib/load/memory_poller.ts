@@ -17,9 +17,15 @@ const MISSED_MAX = 5;
 /** Receives the server's resident memory in MB. */
 export type MemoryListener = (afterSeconds: number, memoryMb: number) => void;
 
+/** A server, and the token for its metrics. */
+export interface MetricsTarget {
+  readonly server: string;
+  readonly metricsToken?: string | undefined;
+}
+
 /** Reads the server's memory in the background, so that a slow response does not stall the load. */
 export class MemoryPoller {
-  readonly #server: string;
+  readonly #target: MetricsTarget;
   readonly #memory: MemoryCurve;
   readonly #onMemory: MemoryListener;
   #reading: Promise<void> | undefined;
@@ -28,8 +34,8 @@ export class MemoryPoller {
   /** The time of the last reading. The initial value makes the first reading due at once. */
   #lastSecond = -READING_SECONDS;
 
-  constructor(server: string, memory: MemoryCurve, onMemory: MemoryListener) {
-    this.#server = server;
+  constructor(target: MetricsTarget, memory: MemoryCurve, onMemory: MemoryListener) {
+    this.#target = target;
     this.#memory = memory;
     this.#onMemory = onMemory;
   }
@@ -49,8 +55,9 @@ export class MemoryPoller {
     if (second < this.#lastSecond + READING_SECONDS || this.#reading !== undefined) return;
     const isDue = Math.floor(second / POINT_SECONDS) > Math.floor(this.#lastSecond / POINT_SECONDS);
     this.#lastSecond = second;
-    this.#reading = fetchMemoryMb(this.#server).then((memoryMb) => {
+    this.#reading = fetchMemoryMb(this.#target).then((memoryMb) => {
       this.#missed = 0;
+      if (memoryMb === undefined) return;
       this.#memory.record(memoryMb, second);
       if (isDue && second > 0) this.#onMemory(second, memoryMb);
     }).catch((error: unknown) => {
@@ -62,13 +69,14 @@ export class MemoryPoller {
   }
 }
 
-/** Returns the resident memory that the server reports, in MB, or 0 if the metric is missing. */
-async function fetchMemoryMb(server: string): Promise<number> {
+/** Returns the resident memory that the server reports, in MB, unless it refuses the token. */
+async function fetchMemoryMb({ server, metricsToken }: MetricsTarget): Promise<number | undefined> {
   try {
     const signal = AbortSignal.timeout(READING_MS_MAX);
-    const { text } = await requestServer({ server }, { path: "/metrics", signal });
+    const headers = metricsToken === undefined ? {} : { authorization: `Bearer ${metricsToken}` };
+    const { text } = await requestServer({ server }, { path: "/metrics", headers, signal });
     const bytes = /^process_resident_memory_bytes (\d+)/m.exec(text)?.[1];
-    return Number(bytes ?? 0) / 1e6;
+    return bytes === undefined ? undefined : Number(bytes) / 1e6;
   } catch (cause) {
     const text = `${server} stopped responding under load. Check its log.`;
     throw new Failure("server_unreachable", text, { cause });

@@ -16,11 +16,10 @@ import { systemRandom } from "../os/random_ids.ts";
 import { type ErrorCounts, LoadTally, type TallyReport } from "./load_tally.ts";
 import { LoadWorker } from "./load_worker.ts";
 import { MemoryCurve, type MemoryReport } from "./memory_curve.ts";
-import { type MemoryListener, MemoryPoller } from "./memory_poller.ts";
+import { type MemoryListener, MemoryPoller, type MetricsTarget } from "./memory_poller.ts";
 
 /** The size and duration of a load test. */
-export interface LoadOptions {
-  readonly server: string;
+export interface LoadOptions extends MetricsTarget {
   readonly rooms: number;
   /** Workers per room. */
   readonly workers: number;
@@ -116,14 +115,14 @@ async function exchangeMessages(
   options: LoadOptions,
   memory: MemoryCurve,
 ): Promise<void> {
-  const { server, seconds, churnPercent, messagesPerSecond = crew.length, signal } = options;
+  const { seconds, churnPercent, messagesPerSecond = crew.length, signal } = options;
   using _exchange = options.onExchange?.();
   const byRoom = Map.groupBy(crew, (worker) => worker.roomId);
   const ends = addMs(systemClock.now(), seconds * SECOND_MS);
   let messages = 0;
   let rejoins = 0;
   const pendingRejoins = new Set<Promise<void>>();
-  const poller = new MemoryPoller(server, memory, options.onMemory);
+  const poller = new MemoryPoller(options, memory, options.onMemory);
   const started = systemClock.now();
   while (systemClock.now() < ends && !signal.aborted) {
     const passedSeconds = msBetween(started, systemClock.now()) / SECOND_MS;

@@ -9,6 +9,7 @@ import { Program } from "../../lib/demo/lab/program.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import type { Bench } from "./bench.ts";
 import { processorMs } from "./lab/processor_time.ts";
+import { METRICS_TOKEN } from "../../tests/support/server_metrics.ts";
 
 const START_MS_MAX = 60_000;
 
@@ -53,6 +54,7 @@ export const bench: Bench = {
         };
         const load = {
           server: String(ready["url"]),
+          metricsToken: METRICS_TOKEN,
           rooms,
           workers,
           seconds,

@@ -13,6 +13,7 @@ import { loadIdentity } from "../../lib/settings/credentials.ts";
 import { writeSamplePackage } from "../../lib/sleap/labels/training_package/label_writer.ts";
 import type { Bench, Measurement } from "./bench.ts";
 import { type Traffic, TrafficMeter } from "./lab/traffic_meter.ts";
+import { metricsTokenArgs } from "../../tests/support/server_metrics.ts";
 
 const WAIT_MS = 120_000;
 /** A status display that refreshes every second, for a minute. */
@@ -71,7 +72,10 @@ async function runWorkload({ workers, commands, bin }: Workload, hasMesh: boolea
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
   cleanup.defer(() => Deno.remove(folder, { recursive: true }));
   const serverEnvironment = { ENABLE_ROOM_REGISTRY: String(hasMesh) };
-  const lab = await Lab.open(folder, "auto", bin, { serverEnvironment });
+  const lab = await Lab.open(folder, "auto", bin, {
+    serverEnvironment,
+    serverArgs: metricsTokenArgs(folder),
+  });
   cleanup.defer(() => lab.close());
   const meter = cleanup.use(await TrafficMeter.open(lab.room.server));
   const start = (line: string, env = {}) =>

@@ -17,6 +17,7 @@ from release import Release, Version
 LABELS = ROOT / "tests/fixtures/one_frame.pkg.slp"
 CONFIG = str(ROOT / "tests/fixtures/sleap-nn-0.0.2/centroid-initial_config.yaml")
 PLACES = "paths of results"
+METRICS_TOKEN = "of-our-prometheus"
 DEMO = ["train", "fly.pkg.slp", "--runner", "demo", "--epochs", "2"]
 # With these, the stand-in waits after its first epoch until it is stopped.
 TRAINER_SETTINGS = 'fixed_epochs=2 evaluates_after_stop=1; is_held() { [ "$1" = .1 ]; }'
@@ -107,7 +108,11 @@ class Lab:
 
     def tour(self) -> None:
         step, route = self.step, self.route
-        server = self.machine("server").serve("signal", "--host", "127.0.0.1", "--port", "0")
+        host = self.machine("server")
+        (host.home / "metrics.token").touch(0o600)
+        (host.home / "metrics.token").write_text(METRICS_TOKEN)
+        listening = ["--host", "127.0.0.1", "--port", "0"]
+        server = host.serve("signal", *listening, "--metrics-token-file", "metrics.token")
         self.url = server.event()["url"]
         self.note("signal", server)
         create = ["create-room", "--server", self.url, "--name", "Lab", "--ttl", "30d"]
@@ -221,5 +226,5 @@ class Lab:
             f"{method.upper()} {path}" for path in paths for method in paths[path]
         ]
         self.names["names of metrics"] = re.findall(
-            r"^# TYPE (\S+)", self.http("/metrics")[1][0]["text"], re.MULTILINE
+            r"^# TYPE (\S+)", self.http("/metrics", bearer=METRICS_TOKEN)[1][0]["text"], re.MULTILINE
         )

@@ -27,11 +27,6 @@ export function identifyCaller(headers: Headers, remote: string, isProxied: bool
   return { address: addressPrefix(address), program: program ?? "unknown" };
 }
 
-/** Whether `address`, as returned by {@linkcode addressPrefix}, is this machine. */
-export function isLoopback(address: string): boolean {
-  return address.startsWith("127.") || address === addressPrefix("::1");
-}
-
 /** Returns the /64 prefix of an IPv6 address (RFC 6177), or an IPv4 address unchanged. */
 export function addressPrefix(address: string): string {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address)?.[1];

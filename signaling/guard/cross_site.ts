@@ -30,7 +30,7 @@ export function crossSiteRefusal(
  * Whether `host` is an IP address, `localhost` or the host of `publicUrl`. Any other name may
  * belong to an attacker who points it at this server (DNS rebinding).
  */
-export function isOwnHost(host: string | null, publicUrl: string | undefined): boolean {
+function isOwnHost(host: string | null, publicUrl: string | undefined): boolean {
   if (host === null || !URL.canParse(`http://${host}`)) return false;
   if (publicUrl !== undefined && new URL(publicUrl).host === host) return true;
   const { hostname } = new URL(`http://${host}`);

@@ -36,10 +36,8 @@ export interface AppPorts {
   readonly limits: SignalingLimits;
   /** Shared with the WebSocket side, so that failures on both count together. */
   readonly authThrottle: AuthThrottle;
-  /** The bearer token for `/metrics`. Without a proxy or `publicUrl`, requests from this machine need none. */
+  /** The bearer token for `/metrics`. Without it, nobody can read them. */
   readonly metricsToken?: string | undefined;
-  /** Whether the server is behind a trusted proxy. */
-  readonly isProxied?: boolean | undefined;
   /** The server's external URL. Without it, the OpenAPI document uses relative URLs. */
   readonly publicUrl?: string | undefined;
 }

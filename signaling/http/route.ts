@@ -191,8 +191,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "get",
     path: "/metrics",
-    summary:
-      "Prometheus metrics; requires the metrics token, or a local request to a server without a proxy",
+    summary: "Prometheus metrics; requires the metrics token",
     credentials: "none",
     reply: "text/plain; version=0.0.4",
     refusals: [401],

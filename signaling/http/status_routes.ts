@@ -6,9 +6,7 @@ import { HOUR_MS, SECOND_MS } from "../../lib/base/time.ts";
 import { within } from "../../lib/os/deadline.ts";
 import { PROTOCOL_VERSION, SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import { orServerBusy } from "../guard/authority.ts";
-import { isLoopback } from "../guard/caller.ts";
 import { HttpRefusal, retryAfter } from "../guard/http_refusal.ts";
-import { isOwnHost } from "../guard/cross_site.ts";
 import { countStoredRooms } from "../guard/deleted_rooms.ts";
 import { isSameSecret } from "../identity/credential.ts";
 import { StoreUnavailable } from "../store/store.ts";
@@ -21,19 +19,10 @@ import { ROUTES } from "./route.ts";
 
 /** How long the metrics may lack other servers' rooms. Lower: scrapes cause more scans of DynamoDB. */
 const COUNT_AGE_SECONDS_MAX = HOUR_MS / SECOND_MS;
-/** The headers that proxies add to a request. */
-const PROXY_HEADERS = [
-  "forwarded",
-  "via",
-  "x-forwarded-for",
-  "x-forwarded-host",
-  "x-forwarded-proto",
-  "x-real-ip",
-];
 
 export function addStatusRoutes(
   app: Hono<AppEnv>,
-  { rooms, store, clock, log, limits, metrics, metricsToken, publicUrl, isProxied }: AppPorts,
+  { rooms, store, clock, log, limits, metrics, metricsToken, publicUrl }: AppPorts,
 ): void {
   app.get("/health", (c) => {
     const { rooms: live, workers, clients, sockets } = rooms.counts();
@@ -67,14 +56,9 @@ export function addStatusRoutes(
 
   app.get("/metrics", async (c) => {
     const { bearer } = await requestCredentials(c, undefined);
-    // A proxy on this computer makes every request look local, and may add no header that tells.
-    const mayBeForwarded = isProxied === true || publicUrl !== undefined ||
-      PROXY_HEADERS.some((name) => c.req.header(name) !== undefined);
-    const isLocal = !mayBeForwarded && isLoopback(c.env.address) &&
-      isOwnHost(c.req.header("host") ?? null, undefined);
-    if (!isLocal && (metricsToken === undefined || !isSameSecret(bearer ?? "", metricsToken))) {
-      const text = "Metrics require the bearer token from --metrics-token-file" +
-        (mayBeForwarded ? "" : ", or a request from the server's own computer");
+    // A local request is no exception. A proxy on this computer makes every request look like one.
+    if (metricsToken === undefined || !isSameSecret(bearer ?? "", metricsToken)) {
+      const text = "Metrics require the bearer token from --metrics-token-file";
       throw new HttpRefusal(401, "UNAUTHORIZED", text);
     }
     const now = Math.floor(clock.wallMs() / SECOND_MS);

@@ -7,6 +7,7 @@ import { enter } from "../../lib/cli/dispatch.ts";
 import { LoadTally } from "../../lib/load/load_tally.ts";
 import { startSignaling } from "../../signaling/server.ts";
 import { fakeIo } from "./fake_io.ts";
+import { fetchMetrics, METRICS_TOKEN, metricsTokenArgs } from "../support/server_metrics.ts";
 
 Deno.test("a remote server needs --yes-i-own-this-server, and an invalid address is refused", async () => {
   const elsewhere = fakeIo();
@@ -23,11 +24,11 @@ Deno.test("a remote server needs --yes-i-own-this-server, and an invalid address
 Deno.test("a load is measured, and leaves no room behind", async () => {
   const dataFolder = await Deno.makeTempDir();
   const at = { hostname: "127.0.0.1", port: 0, dataFolder, store: "memory" } as const;
-  const server = await startSignaling(at, SILENT_LOG);
+  const server = await startSignaling({ ...at, metricsToken: METRICS_TOKEN }, SILENT_LOG);
   try {
     const io = fakeIo();
     const load = ["--rooms", "2", "--workers", "3", "--seconds", "1"]
-      .concat("--churn", "20", "--json");
+      .concat("--churn", "20", "--json", ...metricsTokenArgs(dataFolder));
     equal(await enter(["bench-server", server.url, ...load], io), 0);
     const report = z.strictObject({
       rooms: z.literal(2),
@@ -50,7 +51,7 @@ Deno.test("a load is measured, and leaves no room behind", async () => {
       }),
     }).parse(JSON.parse(io.outLines.join("")));
     ok(report.relay_p99_ms >= report.relay_p50_ms);
-    const metrics = await (await fetch(`${server.url}/metrics`)).text();
+    const metrics = await fetchMetrics(server.url);
     match(metrics, /^sleap_rtc_rooms 0$/m);
     match(metrics, /^sleap_rtc_rooms_deleted_total 3$/m);
     // One sign-in for the warm-up and one for all rooms, since a sign-in counts against the limits

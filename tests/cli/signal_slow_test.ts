@@ -7,6 +7,7 @@ import { enter } from "../../lib/cli/dispatch.ts";
 import { createRoom } from "../../lib/remote/room/room_api.ts";
 import { eventually } from "../signaling/lab_peer.ts";
 import { fakeIo } from "./fake_io.ts";
+import { fetchMetrics, metricsTokenArgs } from "../support/server_metrics.ts";
 
 Deno.test("the server prints one ready line, and exits cleanly on SIGTERM", async () => {
   const folder = await Deno.makeTempDir();
@@ -38,7 +39,10 @@ Deno.test("limits from the command line are enforced", async () => {
     const ready = Promise.withResolvers<string>();
     const args = ["signal", "--host", "127.0.0.1", "--port", "0", "--store", "memory", "--json"];
     const limits = ["--max-rooms", "1", "--max-pending-per-address", "3"];
-    const server = enter([...args, ...limits], { ...io, out: ready.resolve });
+    const server = enter([...args, ...limits, ...metricsTokenArgs(folder)], {
+      ...io,
+      out: ready.resolve,
+    });
     const url = z.object({ url: z.string() }).parse(JSON.parse(await ready.promise)).url;
     await createRoom(url, {});
     await rejects(createRoom(url, {}), /SERVER_FULL/);
@@ -49,7 +53,7 @@ Deno.test("limits from the command line are enforced", async () => {
     await Promise.race(held.map((connection) => connection.read(new Uint8Array(1))));
     for (const connection of held) connection.close();
     await eventually("a word on the one that was turned away", async () => {
-      const metrics = await fetch(`${url}/metrics`).then((answer) => answer.text(), () => "");
+      const metrics = await fetchMetrics(url).catch(() => "");
       return metrics.includes('by="connection",code="ADDRESS_FULL"') ? true : undefined;
     });
     io.controller.abort("SIGTERM");

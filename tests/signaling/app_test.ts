@@ -10,7 +10,8 @@ import { restorationBytes, roomKeyOf } from "../../lib/protocol/member/room_key.
 import { addressPrefix } from "../../signaling/guard/caller.ts";
 import { ROUTES } from "../../signaling/http/route.ts";
 import { MemoryStore } from "../../signaling/store/memory.ts";
-import { AppWorld, type Front, METRICS_TOKEN, refusalOf } from "./app_world.ts";
+import { AppWorld, refusalOf } from "./app_world.ts";
+import { METRICS_TOKEN } from "../support/server_metrics.ts";
 
 Deno.test("app: malformed, oversized, unknown and unauthenticated requests get an error code", async () => {
   const world = new AppWorld();
@@ -79,7 +80,7 @@ Deno.test("app: cross-site requests are refused without using up their address's
   assert.equal((await ask({ host: "lab:8080" })).status, 200);
 });
 
-Deno.test("app: metrics need a local caller or the metrics token", async () => {
+Deno.test("app: metrics need their token, even from a caller that looks local", async () => {
   const world = new AppWorld();
   const ask = async (address: string, host: string, bearer?: string) => {
     const headers = {
@@ -89,8 +90,9 @@ Deno.test("app: metrics need a local caller or the metrics token", async () => {
     return (await world.app.request("/metrics", { headers }, { address, program: "it" })).status;
   };
   const table: [address: string, host: string, bearer: string | undefined, status: number][] = [
-    ["127.0.0.1", "127.0.0.1:8080", undefined, 200],
-    [addressPrefix("::1"), "localhost:8080", undefined, 200],
+    ["127.0.0.1", "127.0.0.1:8080", undefined, 401],
+    ["127.0.0.1", "127.0.0.1:8080", METRICS_TOKEN, 200],
+    [addressPrefix("::1"), "localhost:8080", undefined, 401],
     ["127.0.0.1", "evil.example:8080", undefined, 401],
     ["192.0.2.1", "127.0.0.1:8080", undefined, 401],
     ["192.0.2.1", "lab:8080", "another-one-of-16", 401],
@@ -98,25 +100,6 @@ Deno.test("app: metrics need a local caller or the metrics token", async () => {
   ];
   for (const [address, host, bearer, status] of table) {
     assert.equal(await ask(address, host, bearer), status, `${address} ${host} ${bearer}`);
-  }
-});
-
-Deno.test("app: no caller of metrics counts as local if there is any sign of a proxy", async () => {
-  const signs: [front: Front, headers: Record<string, string>][] = [
-    [{ isProxied: true }, {}],
-    [{ publicUrl: "https://lab.example.org" }, {}],
-    [{}, { "x-forwarded-for": "192.0.2.1" }],
-    [{}, { via: "1.1 squid" }],
-  ];
-  for (const [front, headers] of signs) {
-    const { app } = new AppWorld({ front });
-    const ask = async (more: Record<string, string>) => {
-      const request = { headers: { host: "127.0.0.1:8080", ...headers, ...more } };
-      return (await app.request("/metrics", request, { address: "127.0.0.1", program: "it" }))
-        .status;
-    };
-    assert.equal(await ask({}), 401);
-    assert.equal(await ask({ authorization: `Bearer ${METRICS_TOKEN}` }), 200);
   }
 });
 

@@ -12,7 +12,6 @@ import { createApp } from "../../signaling/app.ts";
 import { AuthThrottle } from "../../signaling/guard/auth_throttle.ts";
 import type { Identity } from "../../signaling/identity/identity.ts";
 import { limitsWith, type SignalingLimits } from "../../signaling/guard/limits.ts";
-import type { AppPorts } from "../../signaling/http/app_ports.ts";
 import { Metrics } from "../../signaling/metrics/metrics.ts";
 import type { AppEnv } from "../../signaling/http/request.ts";
 import { ContactLog } from "../../signaling/guard/contact_log.ts";
@@ -20,14 +19,10 @@ import { MemoryStore } from "../../signaling/store/memory.ts";
 import type { Store } from "../../signaling/store/store.ts";
 import type { LiveRooms } from "../../signaling/socket/socket_hub.ts";
 import type { Hono } from "hono";
+import { METRICS_TOKEN } from "../support/server_metrics.ts";
 
 /** Each world's start time, in Unix seconds. */
 export const START_SECONDS = 1_700_000_000;
-/** What the server is told of the way to it. */
-export type Front = Pick<AppPorts, "isProxied" | "publicUrl">;
-
-/** The token that grants remote access to the metrics. */
-export const METRICS_TOKEN = "of-our-prometheus";
 const COUNTS = {
   rooms: 1,
   registryRooms: 1,
@@ -73,7 +68,7 @@ export class AppWorld {
   readonly metrics = new Metrics();
   nowMs = START_SECONDS * 1_000;
 
-  constructor(options: { limits?: Partial<SignalingLimits>; store?: Store; front?: Front } = {}) {
+  constructor(options: { limits?: Partial<SignalingLimits>; store?: Store } = {}) {
     const limits = limitsWith(options.limits ?? {});
     const clock = {
       now: () => instant(this.nowMs - START_SECONDS * 1_000),
@@ -125,7 +120,6 @@ export class AppWorld {
       meter: this.metrics,
       metrics: this.metrics,
       metricsToken: METRICS_TOKEN,
-      ...options.front,
     });
   }
 

@@ -27,6 +27,7 @@ import { LONG_HANG_MS, waitFor } from "../suites/system/harness/condition.ts";
 import { DUMMY_CREDENTIALS, useDummyCredentials } from "./aws_credentials.ts";
 import { createRoom, enter, LabSocket, PeerKey, registration } from "./lab_peer.ts";
 import { startWeather, throttled } from "./store/dynamo_stand_in.ts";
+import { fetchMetrics, METRICS_TOKEN } from "../support/server_metrics.ts";
 
 const NEEDS = { ignore: lacks("moto") };
 const REGION = "eu-west-1";
@@ -101,6 +102,7 @@ async function serve(
     hostname: "127.0.0.1",
     port: 0,
     dataFolder: "data",
+    metricsToken: METRICS_TOKEN,
     ...options,
   }, log);
   stack.defer(() => server.stop());
@@ -165,7 +167,7 @@ Deno.test(
     await waitFor("the credits", async () => (await store.readHeartbeat())?.seen_at !== stoppedAt);
     const creditedAt = Number((await store.findRoom(unused.room_id, now))?.expires_at) - HOUR;
     assert(creditedAt >= now && creditedAt <= Date.now() / 1_000, "it has its hour back");
-    assert.match(await (await fetch(`${url}/metrics`)).text(), /^sleap_rtc_stored_rooms 2$/m);
+    assert.match(await fetchMetrics(url), /^sleap_rtc_stored_rooms 2$/m);
   },
 );
 

@@ -8,6 +8,7 @@ import { workerListSchema } from "../../lib/protocol/worker/query.ts";
 import { keepsRegistry } from "../../signaling/rooms/rollout.ts";
 import { startSignaling } from "../../signaling/server.ts";
 import { createRoom, enter, eventually, LabSocket, PeerKey, registration } from "./lab_peer.ts";
+import { fetchMetrics, METRICS_TOKEN } from "../support/server_metrics.ts";
 
 async function withFolder(body: (folder: string) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir();
@@ -142,10 +143,11 @@ Deno.test("server: workers keep extending their room, and a lone client is warne
 Deno.test("server: abandoned rooms are swept automatically", () =>
   withFolder(async (dataFolder) => {
     const limits = { keepMs: 100, roomTtlSeconds: 1, sweepMs: 50, sweepGraceSeconds: 1 };
-    const server = await startSignaling({ ...LOOPBACK, dataFolder, limits }, SILENT_LOG);
+    const options = { ...LOOPBACK, dataFolder, limits, metricsToken: METRICS_TOKEN };
+    const server = await startSignaling(options, SILENT_LOG);
     for (let orphan = 0; orphan < 3; orphan++) await createRoom(server.url);
     await eventually("three rooms swept", async () => {
-      const metrics = await (await fetch(`${server.url}/metrics`)).text();
+      const metrics = await fetchMetrics(server.url);
       return metrics.includes("\nsleap_rtc_rooms_expired_total 3\n") ? true : undefined;
     });
     await server.stop();

@@ -7,6 +7,7 @@ import { newRoomSecret } from "../../lib/settings/credentials.ts";
 import { type SignalingServer, startSignaling } from "../../signaling/server.ts";
 import type { SignalingOptions } from "../../signaling/server_options.ts";
 import { withFolder } from "./condition.ts";
+import { METRICS_TOKEN } from "./server_metrics.ts";
 
 /** A server that can be stopped and restarted at the same address. */
 export class SignalingLab {
@@ -63,5 +64,5 @@ function startServer(
   options: Partial<SignalingOptions>,
 ): Promise<SignalingServer> {
   const at = { hostname: "127.0.0.1", port, dataFolder, store: "sqlite" } as const;
-  return startSignaling({ ...at, ...options }, SILENT_LOG);
+  return startSignaling({ ...at, metricsToken: METRICS_TOKEN, ...options }, SILENT_LOG);
 }

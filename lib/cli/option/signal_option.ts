@@ -58,8 +58,7 @@ export const frontOptions = object("TLS and proxy", {
     description: message`Private key for the certificate (PEM)`,
   })),
   metricsTokenFile: optional(option("--metrics-token-file", path({ metavar: "FILE" }), {
-    description:
-      message`File with a bearer token that lets other computers read /metrics; always needed with --trust-proxy or --public-url`,
+    description: message`File with the bearer token that /metrics requires`,
   })),
   isProxied: toggle(
     "--trust-proxy",

@@ -51,6 +51,8 @@ export interface LabOverrides {
   readonly site?: Site;
   /** Extra environment variables for the server. */
   readonly serverEnvironment?: Readonly<Record<string, string>>;
+  /** Extra options of `signal`. */
+  readonly serverArgs?: readonly string[];
 }
 
 /** A running lab. Closing it stops every process that it started. */
@@ -86,11 +88,11 @@ export class Lab {
     folder: string,
     rtc: RtcChoice,
     bin?: string,
-    { site = LOOPBACK, serverEnvironment = {} }: LabOverrides = {},
+    { site = LOOPBACK, serverEnvironment = {}, serverArgs = [] }: LabOverrides = {},
   ): Promise<Lab> {
     const home = join(folder, "home");
     await Deno.mkdir(home, { recursive: true, mode: 0o700 });
-    const launch = { folder, bin, site, serverEnvironment };
+    const launch = { folder, bin, site, serverEnvironment, serverArgs };
     const server = startServer(launch, 0);
     try {
       const url = String((await readyLine(server))["url"]);
@@ -242,15 +244,16 @@ interface LaunchContext {
   readonly bin: string | undefined;
   readonly site: Site;
   readonly serverEnvironment: Readonly<Record<string, string>>;
+  readonly serverArgs: readonly string[];
 }
 
 function startServer(
-  { folder, bin, site, serverEnvironment }: LaunchContext,
+  { folder, bin, site, serverEnvironment, serverArgs }: LaunchContext,
   port: number,
 ): Program {
   const data = join(folder, "server");
   const address = ["--host", site.serverHost, "--port", String(port)];
-  const args = ["signal", "--json", ...address, "--data", data, "--store", "sqlite"];
+  const args = ["signal", "--json", ...address, "--data", data, "--store", "sqlite", ...serverArgs];
   const within = site.within(SERVER_PLACE);
   const env = { ...baseEnvironment(folder), ...serverEnvironment };
   return new Program({ args, env, cwd: folder, bin, within });

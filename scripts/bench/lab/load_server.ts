@@ -10,6 +10,7 @@ import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { guardAgainstBrokenConnections } from "../../../lib/os/broken_connection.ts";
 import { SIGNALING_LIMITS } from "../../../signaling/guard/limits.ts";
 import { startSignaling } from "../../../signaling/server.ts";
+import { METRICS_TOKEN } from "../../../tests/support/server_metrics.ts";
 import "./memory_probe.ts";
 
 const [dataFolder, workers] = z.tuple([z.string(), z.coerce.number()]).parse(Deno.args);
@@ -27,7 +28,14 @@ const limits = {
 
 using _guard = guardAgainstBrokenConnections(SILENT_LOG);
 const server = await startSignaling(
-  { hostname: "127.0.0.1", port: 0, dataFolder, store: "sqlite", limits },
+  {
+    hostname: "127.0.0.1",
+    port: 0,
+    dataFolder,
+    store: "sqlite",
+    limits,
+    metricsToken: METRICS_TOKEN,
+  },
   SILENT_LOG,
 );
 writeSync(process.stdout.fd, `${JSON.stringify({ event: "ready", url: server.url })}\n`);

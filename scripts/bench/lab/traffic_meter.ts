@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import { z } from "zod";
+import { fetchMetrics } from "../../../tests/support/server_metrics.ts";
 
 /** A reading counts once the server has had no messages for this long. */
 const QUIET_MS = 1_500;
@@ -73,7 +74,7 @@ export class TrafficMeter implements AsyncDisposable {
   }
 
   async #read(): Promise<Traffic> {
-    const lines = (await (await fetch(new URL("/metrics", this.#server))).text()).split("\n");
+    const lines = (await fetchMetrics(this.#server)).split("\n");
     const total = (metric: string, ignored: RegExp) =>
       lines.filter((line) => line.startsWith(`sleap_rtc_${metric}{`) && !ignored.test(line))
         .reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);

@@ -19,6 +19,7 @@ import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { eventually, until, withFolder } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { OfferingBackend } from "./memory_room.ts";
+import { fetchMetrics } from "../../support/server_metrics.ts";
 
 await automergeReady();
 const SIGNAL = new AbortController().signal;
@@ -89,7 +90,7 @@ class Scene {
   }
 
   async load(): Promise<{ sockets: number; requests: number }> {
-    const text = await (await fetch(new URL("/metrics", this.options.room.server))).text();
+    const text = await fetchMetrics(this.options.room.server);
     const total = (pattern: RegExp) =>
       text.split("\n").filter((line) => pattern.test(line))
         .reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
@@ -124,7 +125,7 @@ Deno.test("workers first: a known admin answers as the server would, and links s
     equal((await link.discover({})).workers.length, 1);
     equal((await scene.load()).sockets, before.sockets);
     await eventually("the worker's report of a query", async () => {
-      const text = await (await fetch(new URL("/metrics", scene.options.room.server))).text();
+      const text = await fetchMetrics(scene.options.room.server);
       return /discovery_seconds_count\{way="direct"\} [1-9]/.test(text) || undefined;
     });
   }));

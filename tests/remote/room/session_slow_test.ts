@@ -19,6 +19,7 @@ import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { MemoryBackend } from "../../net/link/memory_backend.ts";
 import { until } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
+import { fetchMetrics } from "../../support/server_metrics.ts";
 
 const LIST: WorkerList = {
   workers: [],
@@ -182,7 +183,7 @@ Deno.test("session: in a room without a mesh, only the server is asked", () =>
   SignalingLab.with(async ({ room }) => {
     const { list, via } = await discover(room);
     deepEqual([list.admin_peer_id, via], [null, "server"]);
-    const metrics = await (await fetch(`${room.server}/metrics`)).text();
+    const metrics = await fetchMetrics(room.server);
     doesNotMatch(metrics, /frames_total\{direction="in",type="query_workers"/);
   }, { rollout: { isEnabled: false, percent: 100 } }));
 

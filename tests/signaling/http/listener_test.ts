@@ -17,6 +17,7 @@ import { holdTimers } from "../../support/held_timers.ts";
 import { frameHead, openStranger, writeAll } from "../../suites/system/harness/stranger.ts";
 import { eventually } from "../lab_peer.ts";
 import { AUTHORITY, CERTIFICATE, CERTIFICATE_KEY } from "../test_certificate.ts";
+import { METRICS_TOKEN } from "../../support/server_metrics.ts";
 
 const NATIVE_CLASSES = [Request, Response];
 
@@ -26,7 +27,10 @@ async function withServer(
 ): Promise<void> {
   const dataFolder = await Deno.makeTempDir();
   const at = { hostname: "127.0.0.1", port: 0, dataFolder, store: "memory" } as const;
-  const server = await startSignaling({ ...at, ...options }, SILENT_LOG);
+  const server = await startSignaling(
+    { ...at, metricsToken: METRICS_TOKEN, ...options },
+    SILENT_LOG,
+  );
   try {
     await body(server.url);
   } finally {
@@ -409,7 +413,8 @@ Deno.test("listener: incomplete requests are capped per address, not counting We
     const health = "GET /health HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
     assert.equal(await converse(url, health), "");
     halves.pop()?.close();
-    const metrics = health.replace("/health", "/metrics");
+    const metrics = health.replace("/health", "/metrics")
+      .replace("Host:", `Authorization: Bearer ${METRICS_TOKEN}\r\nHost:`);
     const told = await eventually("a free place", async () => {
       return (await converse(url, metrics)) || undefined;
     });

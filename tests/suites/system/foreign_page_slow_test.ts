@@ -7,6 +7,7 @@ import { withPage } from "./harness/browser.ts";
 import { HANG_MS } from "./harness/condition.ts";
 import { onStage } from "./harness/stage.ts";
 import { type Found, StrangersSite } from "./harness/strangers_site.ts";
+import { fetchMetrics } from "../../support/server_metrics.ts";
 
 const STRANGER = "kittens.test";
 
@@ -24,7 +25,7 @@ async function visit(
   let outcome: { readonly found: Found; readonly done: readonly string[] } | undefined;
   await onStage("auto", async ({ lab }) => {
     const { server } = lab.room;
-    const numbers = async () => await (await fetch(`${server}/metrics`)).text();
+    const numbers = () => fetchMetrics(server);
     const granted = (text: string) =>
       text.split("\n").filter((line) =>
         /^sleap_rtc_(sockets_opened|http_requests)_total.* [1-9]/.test(line) &&

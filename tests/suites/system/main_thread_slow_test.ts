@@ -13,6 +13,7 @@ import { trackerScene } from "./harness/slow_tracker.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { BIN } from "./harness/tested_program.ts";
 import { withFolder } from "../../support/condition.ts";
+import { fetchMetrics } from "../../support/server_metrics.ts";
 
 /** Asserts that during `work` the main thread of `program` uses no folder but `folder`. Returns its calls there. */
 async function staysWithin(
@@ -132,9 +133,10 @@ Deno.test(
           await stage.workers([{ name: "first" }, { name: "second" }]);
           await succeeds(stage, "status");
           await succeeds(stage, "create-room", "--server", server);
-          for (const path of ["/", "/health", "/ready", "/metrics"]) {
+          for (const path of ["/", "/health", "/ready"]) {
             await (await fetch(server + path)).bytes();
           }
+          await fetchMetrics(server);
         });
       },
     ),

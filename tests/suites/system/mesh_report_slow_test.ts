@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { onStage } from "./harness/stage.ts";
+import { fetchMetrics } from "../../support/server_metrics.ts";
 
 Deno.test("e2e: the server's metrics count failed dials", () =>
   onStage("auto", async (stage) => {
@@ -10,7 +11,7 @@ Deno.test("e2e: the server's metrics count failed dials", () =>
     const [, frozen] = await stage.workers([{ name: "gpu-a" }, { name: "gpu-b" }]);
     assert.ok(frozen !== undefined);
     const failures = async () => {
-      const text = await (await fetch(`${stage.lab.room.server}/metrics`)).text();
+      const text = await fetchMetrics(stage.lab.room.server);
       return Number(/^sleap_rtc_mesh_dial_failures_total (\d+)$/m.exec(text)?.[1]);
     };
     frozen.program.signal("SIGSTOP");

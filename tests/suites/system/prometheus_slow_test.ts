@@ -12,6 +12,7 @@ import { enter, PeerKey } from "../../signaling/lab_peer.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { waitFor } from "./harness/condition.ts";
 import { sparePort, startDaemon } from "./harness/daemon.ts";
+import { METRICS_TOKEN } from "../../support/server_metrics.ts";
 
 const ignore = lacks("prometheus", "promtool");
 const pathOf = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -49,7 +50,11 @@ Deno.test(
         await Deno.makeTempDir(),
         (path) => Deno.remove(path, { recursive: true }),
       );
-      const job = { job_name: "sleap-rtc", static_configs: [{ targets: [new URL(server).host] }] };
+      const job = {
+        job_name: "sleap-rtc",
+        authorization: { credentials: METRICS_TOKEN },
+        static_configs: [{ targets: [new URL(server).host] }],
+      };
       const config = {
         global: { scrape_interval: "1s" },
         rule_files: [ALERTS],

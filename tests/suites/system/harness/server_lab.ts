@@ -1,14 +1,11 @@
 /** Starts, measures and restarts one signaling server behind a simulated proxy. */
 
-import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { V8_FLAGS } from "../../../../lib/base/v8_flags.ts";
 import { createRoom } from "../../../../lib/remote/room/room_api.ts";
 import { Program } from "../../../../lib/demo/lab/program.ts";
 import type { RoomCredentials } from "../../../../lib/net/room/server_api_call.ts";
 import { HANG_MS } from "./condition.ts";
-
-const METRICS_TOKEN = "of-our-prometheus";
+import { fetchMetrics, metricsTokenArgs } from "../../../support/server_metrics.ts";
 
 export class ServerLab implements AsyncDisposable {
   readonly url: string;
@@ -72,9 +69,7 @@ export class ServerLab implements AsyncDisposable {
 
 /** Starts a server on loopback that tells callers apart by `X-Forwarded-For`. */
 export function startProxiedServer(folder: string, args: readonly string[], bin?: string): Program {
-  const tokenFile = join(folder, "metrics.token");
-  if (!existsSync(tokenFile)) Deno.writeTextFileSync(tokenFile, METRICS_TOKEN, { mode: 0o600 });
-  const front = ["--host", "127.0.0.1", "--trust-proxy", "--metrics-token-file", tokenFile];
+  const front = ["--host", "127.0.0.1", "--trust-proxy", ...metricsTokenArgs(folder)];
   return new Program({
     bin,
     args: ["signal", "--json", ...front, ...args],
@@ -84,12 +79,8 @@ export function startProxiedServer(folder: string, args: readonly string[], bin?
 }
 
 /** Returns the metrics of a server from {@linkcode startProxiedServer}. */
-export async function readMetrics(url: string): Promise<string> {
-  const headers = { authorization: `Bearer ${METRICS_TOKEN}` };
-  const response = await fetch(`${url}/metrics`, { headers, signal: AbortSignal.timeout(HANG_MS) });
-  const text = await response.text();
-  if (response.status === 401) throw new Error(`${url} refused the metrics token: ${text}`);
-  return text;
+export function readMetrics(url: string): Promise<string> {
+  return fetchMetrics(url, AbortSignal.timeout(HANG_MS));
 }
 
 /** Waits until a server is ready, and returns its address. */

@@ -5,6 +5,7 @@ import { runLoad } from "../../../../lib/load/server_load.ts";
 import type { MemoryListener } from "../../../../lib/load/memory_poller.ts";
 import type { Finding } from "../harness/finding.ts";
 import type { ServerLab } from "../harness/server_lab.ts";
+import { METRICS_TOKEN } from "../../../support/server_metrics.ts";
 
 /** The server's memory limit. */
 const MEMORY_MB_MAX = 200;
@@ -23,6 +24,7 @@ export async function standChurn(
 ): Promise<Finding> {
   const { numbers, memory } = await runLoad({
     server: server.url,
+    metricsToken: METRICS_TOKEN,
     rooms: 100,
     workers: 10,
     seconds: minutes * 60,
