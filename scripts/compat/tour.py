@@ -226,5 +226,7 @@ class Lab:
             f"{method.upper()} {path}" for path in paths for method in paths[path]
         ]
         self.names["names of metrics"] = re.findall(
-            r"^# TYPE (\S+)", self.http("/metrics", bearer=METRICS_TOKEN)[1][0]["text"], re.MULTILINE
+            r"^# TYPE (\S+)",
+            self.http("/metrics", bearer=METRICS_TOKEN)[1][0]["text"],
+            re.MULTILINE,
         )
