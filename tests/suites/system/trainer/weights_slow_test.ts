@@ -19,13 +19,13 @@ const PRINT_EPOCHS = "import sys, torch; " +
 /** Adds what sleap-nn saves without our hook, and what its earliest versions saved. Edges have a nested type. */
 const SAVE_SETTINGS = `import os, sys, torch
 from omegaconf import OmegaConf
+from sleap_nn.config.model_config import PAFConfig
 from sleap_nn.config.training_job_config import verify_training_cfg
 path = sys.argv[1]
 config = verify_training_cfg(OmegaConf.load(os.path.dirname(path) + "/training_config.yaml"))
 checkpoint = torch.load(path)
 checkpoint["lr_schedulers"][0]["min_lrs"] = [config.trainer_config.lr_scheduler.reduce_lr_on_plateau.min_lr]
-config.model_config.head_configs.bottomup = {"pafs": {"edges": [["head", "tail"]]}}
-checkpoint["config"] = config
+checkpoint["config"] = OmegaConf.structured(PAFConfig(edges=[["head", "tail"]]))
 torch.save(checkpoint, path)`;
 const CONVNEXT = `data_config: { preprocessing: { ensure_rgb: true } }
 model_config:
