@@ -287,9 +287,12 @@ function mergeRuns(one: Run, other: Run): Run {
   const first = one.origins ?? other.origins;
   const second = other.origins ?? first;
   const origins = String(first) === String(second) ? first : [];
-  const end = greatest([one.end, other.end], (end) => [
-    END_STATES.indexOf(end.state),
+  const returns = Math.max(one.returns ?? 0, other.returns ?? 0);
+  const endOf = (run: Run) =>
+    hasRunEnded(run) || (run.returns ?? 0) === returns ? run.end : undefined;
+  const end = greatest([endOf(one), endOf(other)], (end) => [
     Number(end.is_presumed !== true),
+    END_STATES.indexOf(end.state),
     end.suspect ?? "",
     -end.at_ms,
     end.reason === undefined ? "" : ` ${end.reason}`,
@@ -321,6 +324,7 @@ function mergeRuns(one: Run, other: Run): Run {
         ...(end.has_no_result && { has_no_result: true }),
       },
     }),
+    ...(returns > 0 && { returns }),
     copies: [...new Set([...one.copies, ...other.copies])].toSorted().slice(0, HOLDERS_MAX),
     ...(corrections.length > 0 && { corrections }),
     ...((one.is_fetched ?? other.is_fetched) && { is_fetched: true }),

@@ -19,6 +19,7 @@ import {
   isSameRecord,
   mergeRecords,
   needsDependencies,
+  newestRun,
   type Task,
   taskState,
 } from "./task_record.ts";
@@ -129,7 +130,9 @@ export class TaskTable {
     if (isSameRecord(entry.record, change)) return;
     const record = mergeRecords(entry.record, change);
     if (isSameRecord(record, entry.record)) return;
-    if (record.runs.length !== entry.record.runs.length) entry.runSeenAt = this.#step.now;
+    const isRunNews = record.runs.length !== entry.record.runs.length ||
+      newestRun(record)?.returns !== newestRun(entry.record)?.returns;
+    if (isRunNews) entry.runSeenAt = this.#step.now;
     this.#beforeChange(entry, record);
     entry.record = record;
     this.#index(entry);

@@ -74,7 +74,7 @@ const runEndSchema = z.object({
   /** The digest of the results' manifest, if it succeeded. */
   digest: sha256Schema.exactOptional(),
   stopped_early: z.literal(true).exactOptional(),
-  /** Set if a keeper has only presumed it lost. The worker's own report replaces such an end. */
+  /** Set if a keeper has only presumed it lost. The worker's return or report removes such an end. */
   is_presumed: z.literal(true).exactOptional(),
   /** Set if it failed only because `stop` came before it had any result. */
   has_no_result: z.literal(true).exactOptional(),
@@ -100,6 +100,8 @@ const runSchema = z.object({
   /** The result digest of each task in `after` that this run read. */
   origins: z.array(sha256Schema).max(DEPENDENCIES_MAX).exactOptional(),
   end: runEndSchema.exactOptional(),
+  /** How often its presumed loss was withdrawn. A presumption from a record with a lower count is void. */
+  returns: z.int().min(1).max(2 ** 31).exactOptional(),
   /** The holders that have ever stored its log and results. */
   copies: z.array(peerIdSchema).max(HOLDERS_MAX),
   /** Overrides what `worker` and `copies` imply. */

@@ -45,6 +45,7 @@ const anyRun = fc.record({
   ),
   origins: fc.array(digest, { maxLength: 2 }),
   end: anyEnd,
+  returns: small,
   is_fetched: fc.constant(true),
 }, { requiredKeys: ["number", "worker", "at_ms", "copies"] });
 const has = fc.constantFrom("nothing", "record", "inputs");

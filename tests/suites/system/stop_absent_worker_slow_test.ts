@@ -23,8 +23,7 @@ async function stopLate(
   await stage.lab.restartServer();
 
   const stop = onLaptop(stage, "stop", String(job_id), ...args.stop);
-  const hasLooked = () =>
-    /Waiting for the job's worker|error/i.test(stop.text.stderr + stop.text.stdout);
+  const hasLooked = () => /Waiting for a, which|error/i.test(stop.text.stderr + stop.text.stdout);
   await eventually("the missing worker", () => hasLooked() || undefined, HANG_MS);
   worker.program.signal("SIGCONT");
   return (await endsWith(stop, 0, HANG_MS)).stdout;

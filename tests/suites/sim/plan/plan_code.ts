@@ -5,6 +5,7 @@ import { claimedChange } from "../../../../lib/keeper/core/claim_reading.ts";
 import { evictableTasks } from "../../../../lib/keeper/core/eviction_choice.ts";
 import { LaptopView } from "../../../../lib/keeper/core/laptop_view.ts";
 import { areResultsMissing } from "../../../../lib/keeper/core/next_step.ts";
+import { mayContinue } from "../../../../lib/keeper/core/presumed_loss.ts";
 import { TaskScheduler } from "../../../../lib/keeper/core/scheduler.ts";
 import { originRuns } from "../../../../lib/keeper/core/task_results.ts";
 import { taskExpiryMs } from "../../../../lib/keeper/core/task_expiry.ts";
@@ -22,6 +23,7 @@ export const PLAN_CODE = {
   areResultsMissing,
   claimedChange,
   evictableTasks,
+  mayContinue,
   originRuns,
   taskExpiryMs,
   workersNeeded,

@@ -36,7 +36,7 @@
  *     worker that may have it cannot be asked. It never shows a result as missing that a keeper serves.
  * 12. A power cut never makes a worker forget an ending that it has confirmed.
  *
- * `network_referee.ts` has the invariants from 13 on.
+ * `network_referee.ts` and `silence_referee.ts` have the invariants from 13 on.
  *
  * A permanent loss leaves a task to its deadline in three cases. A task waits if its dependency was
  * downloaded, or cancelled too late, and every machine with that result is lost. It waits if its inputs
@@ -78,6 +78,7 @@ import {
 import type { SimTime } from "../base/timeline.ts";
 import { NetworkReferee, SPREAD_MS, type Start } from "./network_referee.ts";
 import { check, report } from "./plan_violation.ts";
+import { SilenceReferee } from "./silence_referee.ts";
 import type { Role, SimHost, SimRequest, SimRun } from "./sim_host.ts";
 import type { SimRoom } from "./sim_room.ts";
 
@@ -132,6 +133,7 @@ export interface History {
 /** The referee of one simulation. Its checks throw a `Violation`. */
 export class PlanReferee {
   readonly network: NetworkReferee;
+  readonly #silence: SilenceReferee;
   readonly #room: SimRoom;
   readonly #histories = new Map<JobId, History>();
   /** For each batch that was cancelled as a whole, the open tasks that its canceller knew. */
@@ -141,6 +143,7 @@ export class PlanReferee {
   constructor(room: SimRoom) {
     this.#room = room;
     this.network = new NetworkReferee(room);
+    this.#silence = new SilenceReferee(room);
   }
 
   get histories(): History[] {
@@ -185,6 +188,21 @@ export class PlanReferee {
       // A wiped worker may repeat a run that it has forgotten.
       (end?.digest === undefined || end.digest === run.end?.digest)
     );
+  }
+
+  /** Runs once per second. */
+  observe(): void {
+    this.network.observe();
+    this.#silence.observe(
+      this.histories.flatMap((history) => this.#soundRun(history) ?? []),
+      (host, { info }) => stateOn(host, info) === "failed",
+    );
+  }
+
+  /** A user asks a personal computer to stop a task, which may answer that it has already ended. */
+  stopping(client: SimHost, info: TaskInfo, isAccepted: boolean): void {
+    const run = this.#soundRun(this.of(info));
+    if (run !== undefined) this.#silence.stopping(client, run, isAccepted);
   }
 
   cancellingBatch(job: JobId, known: readonly JobId[]): void {
@@ -424,7 +442,7 @@ export class PlanReferee {
       if (fetched.some(({ end }) => end?.digest === real.origins[at])) return true;
       const dependency = this.of(one.info);
       const hasResult = dependency.downloads.values().some(({ end }) => end?.state === "succeeded");
-      return !hasResult && taskState(one) === "failed" && this.mayFail(dependency);
+      return !hasResult && this.mayFail(dependency);
     });
     check(run.end?.digest === real.end.digest, 3, real, "has another result than recorded");
     check(String(run.origins ?? []) === String(real.origins), 3, real, "has false origins");
@@ -579,10 +597,8 @@ export class PlanReferee {
 
   /** Returns whether a task has a real reason to fail. */
   mayFail(history: History): boolean {
-    const { info, runs, isSpoiled, maySeemForgotten, hasExpiredDependency } = history;
-    if (maySeemForgotten || hasExpiredDependency || history.wasBackupHidden) return true;
-    if (this.#wasOverdue(info) || this.#hasLostInputs(history)) return true;
-    if (isSpoiled || runs.some(({ end }) => end?.state === "failed")) return true;
+    const { info, runs } = history;
+    if (this.#mayNotStart(history) || runs.some(({ end }) => end?.state === "failed")) return true;
     if (info.runs_max === 1) {
       return runs.length === 0 || runs.some((run) => !this.#isServed(run) || !run.end?.digest);
     }
@@ -614,6 +630,20 @@ export class PlanReferee {
       }
     }
     return undefined;
+  }
+
+  /** Returns whether a keeper has a real reason to give a task up, whatever becomes of its runs. */
+  #mayNotStart(history: History): boolean {
+    const { info, isSpoiled, maySeemForgotten, hasExpiredDependency, wasBackupHidden } = history;
+    return isSpoiled || maySeemForgotten || hasExpiredDependency || wasBackupHidden ||
+      this.#wasOverdue(info) || this.#hasLostInputs(history);
+  }
+
+  /** Returns a task's only run if that is going on, and nothing else could have ended the task. */
+  #soundRun(history: History): SimRun | undefined {
+    const { info, isCancelled, runs: [run, ...others] } = history;
+    if (run === undefined || run.end !== undefined || others.length > 0) return undefined;
+    return isCancelled || info.after.length > 0 || this.#mayNotStart(history) ? undefined : run;
   }
 
   #noteEvent(id: JobId, event: string): void {

@@ -80,6 +80,11 @@ export function cancelsBatches(seed: number): boolean {
   return seed > 1_000 && seed % 13 < 3;
 }
 
+/** Returns whether a seed's jobs mostly cannot move, and their workers fall silent while they run. */
+export function silencesWorkers(seed: number): boolean {
+  return seed > 1_000 && seed % 17 > 13;
+}
+
 /** Runs one seed. `virtualMs` excludes the days on which every machine is off. */
 export function simulatePlans(
   options: PlanOptions,
@@ -112,6 +117,7 @@ class PlanWorld implements ReplacedWorld {
   readonly #hasInputFaults: boolean;
   readonly #isReplaced: boolean;
   readonly #cancelsBatches: boolean;
+  readonly #silencesWorkers: boolean;
   readonly #network: NetworkFaults;
   readonly #hasOnlyNetworkFaults: boolean;
   #isTroubled = true;
@@ -126,10 +132,12 @@ class PlanWorld implements ReplacedWorld {
     this.#hasInputFaults = seed % 4 === 3;
     this.#isReplaced = replacesWorkers(seed);
     this.#cancelsBatches = cancelsBatches(seed);
+    this.#silencesWorkers = silencesWorkers(seed);
     this.joinsLate = joinsLate(seed);
     this.referee = new PlanReferee(room);
     this.#network = new NetworkFaults(room, (action) => this.#later(action));
-    this.#hasOnlyNetworkFaults = room.hasLongRuns = hasOnlyNetworkFaults(seed);
+    this.#hasOnlyNetworkFaults = hasOnlyNetworkFaults(seed);
+    room.hasLongRuns = this.#hasOnlyNetworkFaults || this.#silencesWorkers;
     room.needsServer = room.oneIn(3);
     this.#commands = followsTasks(seed) ? new SimCommands(this) : undefined;
     this.viewLag = room.between(1, 8);
@@ -298,6 +306,7 @@ class PlanWorld implements ReplacedWorld {
     plan(this.#hasOnlyNetworkFaults || room.oneIn(3) ? 0 : 1, () => this.#lose());
     plan(room.oneIn(4) ? 0 : room.between(2, 12), () => this.#exceedQuota());
     if (this.#hasInputFaults) plan(room.between(1, 4), () => this.#inputFault());
+    if (this.#silencesWorkers) plan(room.between(3, 8), () => this.#silence());
     // A replacement begins while tasks are still waiting.
     const seconds = this.#isReplaced ? Math.max(...submissions) / SECOND_MS + 15 : TROUBLE_S;
     for (let second = 0; second < seconds; second++) this.tick();
@@ -314,11 +323,12 @@ class PlanWorld implements ReplacedWorld {
     const graph = shape === "graph" ? pick(GRAPHS, room.random) ?? [] : batch;
     const job = jobIdSchema.parse(`job-${String(++this.#jobs).repeat(12)}`);
     const pass = { name: laptop.traits.person ?? "", key: "", made_at: 0 };
+    const mayMove = shape === "graph" || (this.#silencesWorkers ? room.oneIn(4) : !room.oneIn(6));
     const terms = {
       name: "",
       count: graph.length,
       submitted_at_ms: room.wallMs,
-      runs_max: shape !== "graph" && room.oneIn(6) ? 1 : 30,
+      runs_max: mayMove ? 30 : 1,
       needs: { runner: "demo", min_gpu_memory_mb: 0, worker: null },
       owner: { client_id: laptop.id, pass },
       kind: shape === "batch" ? "track" : "train",
@@ -351,6 +361,52 @@ class PlanWorld implements ReplacedWorld {
     const request = room.oneIn(4) ? "stop" : "cancel";
     this.referee.of(task.info).isCancelled ||= request === "cancel";
     keeper?.step({ type: "record_update", id: task.info.id, record: { request } });
+  }
+
+  /** A worker freezes or is cut off while its trainer continues. Its user may then try to stop the run. */
+  #silence(): void {
+    const { room } = this;
+    const busy = this.#hosts(({ state }) => state === "on")
+      .flatMap(({ work }) => work !== undefined && "host" in work ? work : []);
+    const run = pick(busy, room.random);
+    if (run === undefined) return;
+    room.note(`### ${run.host.name} falls silent`);
+    if (room.oneIn(2)) this.#pause(run.host);
+    else this.#network.strike(room.oneIn(4) ? "flap" : "cut", run.host);
+    if (room.oneIn(2)) this.#later(() => this.#stop(run.info));
+  }
+
+  /** As `stop` does, a personal computer records the request unless it is too late for that. */
+  #stop(info: TaskInfo): void {
+    const { room } = this;
+    const client = pick(
+      this.#hosts(({ isClient, state, journal }) =>
+        isClient && state === "on" && journal.has(info.id)
+      ),
+      room.random,
+    );
+    const keeper = client && this.keepers.get(client);
+    const task = keeper?.scheduler.get(info.id);
+    if (client === undefined || keeper === undefined || task === undefined) return;
+    room.note(`### ${client.name} is asked to stop ${info.id}`);
+    const isAccepted = this.code.mayContinue(task);
+    if (isAccepted) {
+      keeper.step({ type: "record_update", id: info.id, record: { request: "stop" } });
+    }
+    if (this.keepers.has(client)) this.referee.stopping(client, info, isAccepted);
+  }
+
+  #pause(host: SimHost): void {
+    const { room } = this;
+    const pausedAt = room.now;
+    host.state = "paused";
+    host.unlinkedAt = room.now;
+    this.#later(() => {
+      if (host.state !== "paused") return;
+      if (room.now - pausedAt > 20 * SECOND_MS) host.returnedAt = room.now;
+      room.note(`### ${host.name} resumes`);
+      host.resume();
+    });
   }
 
   /** The second computer lists the jobs, and cancels a batch of which it may know only a part. */
@@ -399,18 +455,8 @@ class PlanWorld implements ReplacedWorld {
         return room.hosts.forEach((one) => this.crash(one, { isKilled: true }));
       case "laptop":
         return this.#hosts(({ isClient }) => isClient).forEach((one) => this.crash(one));
-      case "pause": {
-        const pausedAt = room.now;
-        host.state = "paused";
-        host.unlinkedAt = room.now;
-        this.#later(() => {
-          if (host.state !== "paused") return;
-          if (room.now - pausedAt > 20 * SECOND_MS) host.returnedAt = room.now;
-          room.note(`### ${host.name} resumes`);
-          host.resume();
-        });
-        return;
-      }
+      case "pause":
+        return this.#pause(host);
       case "network": {
         const kind = pick(NETWORK_FAULTS, room.random) ?? "cut";
         room.note(`### network: ${kind}`);
@@ -579,7 +625,7 @@ class PlanWorld implements ReplacedWorld {
     const { room, referee } = this;
     room.tick();
     this.virtualMs += SECOND_MS;
-    referee.network.observe();
+    referee.observe();
     for (const [host, keeper] of this.keepers) {
       if (host.state !== "on") continue;
       keeper.tick();

@@ -1,7 +1,15 @@
 /** Runs a small sample of the plan simulation. `deno task simulate --plans` runs more. */
 
 import assert from "node:assert/strict";
-import { cancelsBatches, joinsLate, replacesWorkers, simulatePlans } from "./plan_simulation.ts";
+import { isFinished, taskState } from "../../../../lib/keeper/core/task_record.ts";
+import { PLAN_CODE } from "./plan_code.ts";
+import {
+  cancelsBatches,
+  joinsLate,
+  replacesWorkers,
+  silencesWorkers,
+  simulatePlans,
+} from "./plan_simulation.ts";
 
 Deno.test("plans: 30 seeds keep the invariants, and a third of them evict inputs", () => {
   let evicting = 0;
@@ -36,6 +44,19 @@ Deno.test("plans: a seed that cancels whole batches keeps the invariants", () =>
   assert.ok(cancelsBatches(seed));
   const { violation } = simulatePlans({ seed });
   assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
+});
+
+Deno.test("plans: silent workers reveal a stop that takes a presumed loss for the end", () => {
+  const code: typeof PLAN_CODE = {
+    ...PLAN_CODE,
+    mayContinue: (task) => !isFinished(taskState(task)),
+  };
+  const seeds = Array.from({ length: 1_000 }, (_, at) => 2_001 + at).filter(silencesWorkers);
+  const seed = seeds.find((seed) =>
+    simulatePlans({ seed, code }).violation?.includes("invariant 18:")
+  );
+  assert.ok(seed !== undefined);
+  assert.equal(simulatePlans({ seed }).violation, undefined);
 });
 
 Deno.test("plans: two seeds in which a wipe takes a task's dependency keep the invariants", () => {

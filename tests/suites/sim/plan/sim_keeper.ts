@@ -285,10 +285,10 @@ export class SimKeeper implements Member {
     }
   }
 
-  /** As in `JobFollower`, a task's dependencies come first, until they are downloaded or given up. */
+  /** As in `JobFollower`, a task's dependencies come first, until they are downloaded or have failed. */
   mayDownload(task: Task): boolean {
     return this.scheduler.dependenciesOf(task).every((one) =>
-      one !== undefined && (fetchedRun(one.record) !== undefined || isGivenUp(one))
+      one !== undefined && (fetchedRun(one.record) !== undefined || taskState(one) === "failed")
     );
   }
 
@@ -740,9 +740,4 @@ function describe(value: SchedulerInput | SchedulerEffect): string {
     value,
     (key, part) => key === "info" ? part.id : ["metadata", "pass"].includes(key) ? undefined : part,
   ).replaceAll(/-a{20}|0{50,}|"/g, "");
-}
-
-/** Returns whether a keeper has failed a task for good, as it does when its files are gone. */
-function isGivenUp(task: Task): boolean {
-  return taskState(task) === "failed" && task.record.failure !== undefined;
 }

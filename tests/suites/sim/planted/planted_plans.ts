@@ -149,4 +149,10 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
     "if (receivedBytes !== this.#receivedBytes) this",
     "if (false) this",
   ]],
+  17: [[
+    "a presumed loss is never withdrawn",
+    "keeper/core/scheduler.ts",
+    "if (withdrawn !== undefined) tasks",
+    "if (false) tasks",
+  ]],
 };
