@@ -1,12 +1,14 @@
 /** Formats a batch's progress as live lines for a terminal or plain lines for a file. */
 
 import type { VideoEvent } from "../../client/view/job_event.ts";
+import { batchLeftMs } from "../../client/view/joint_progress.ts";
 import { StoppedVideo } from "../../client/view/partial_results.ts";
-import { phaseText } from "../../client/view/phase_text.ts";
+import { leftText, phaseText } from "../../client/view/phase_text.ts";
 import { isCancellation } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
-import { bar, count, formatEta, formatFrameRate } from "../../text/amount.ts";
-import { type Instant, msBetween } from "../../base/time.ts";
+import { bar, count, formatFrameRate } from "../../text/amount.ts";
+import type { Instant } from "../../base/time.ts";
+import { isFinished } from "../../keeper/core/task_record.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint, widthOf } from "../../text/terminal_text.ts";
@@ -30,7 +32,7 @@ export function liveBatchLines(view: BatchProgress, screen: LiveScreen, now: Ins
   const busy = view.videos.filter(({ state }) => state === "running");
   const rows = busy.map((video) => [workerOf(video), stateText(video, now)] as const);
   const width = Math.max(...[TOTAL_LABEL, ...rows.map(([name]) => name)].map(widthOf)) + 2;
-  return [[TOTAL_LABEL, totalText(view, now)] as const, ...rows].map(([name, text]) => {
+  return [[TOTAL_LABEL, totalText(view)] as const, ...rows].map(([name, text]) => {
     const label = paint(name + " ".repeat(width - widthOf(name)), "dim", screen.isColored);
     return `${label}${fitText(text, screen.columns - width - 1)}`;
   });
@@ -75,15 +77,20 @@ export function batchHeartbeatLines(
     const text = job.phase ? phaseText(job.phase.progress) : runningText(job, now);
     return `${cleanText(showPath(name))}: ${text}`;
   });
-  const total = [`${finished} of ${count(videos.length, "video")} done`, etaText(view, now)];
+  const total = [`${finished} of ${count(videos.length, "video")} done`, etaText(view)];
   return running.length === 0 ? [] : [...running, total.filter(Boolean).join(", ")];
 }
 
-function etaText({ videos, startedAt, startedShare }: BatchProgress, now: Instant): string {
-  return formatEta(shareDone(videos) - startedShare, 1 - startedShare, msBetween(startedAt, now));
+function etaText({ videos }: BatchProgress): string {
+  const open = videos.filter(({ state }) => !isFinished(state));
+  const reports = open.flatMap(({ job }) => job.phase?.progress ?? []);
+  const waiting = open.filter(({ job }) =>
+    !job.hasPredicted && job.phase?.progress.done === undefined
+  );
+  return leftText({ left_ms: batchLeftMs(reports, waiting.length) ?? 0 });
 }
 
-function totalText(view: BatchProgress, now: Instant): string {
+function totalText(view: BatchProgress): string {
   const { videos } = view;
   const of = (state: TaskState) => videos.filter((video) => video.state === state).length;
   const done = shareDone(videos);
@@ -94,7 +101,7 @@ function totalText(view: BatchProgress, now: Instant): string {
       of(state) === 0 ? "" : `${of(state)} ${state}`
     ),
     rate === 0 ? "" : formatFrameRate(rate),
-    etaText(view, now),
+    etaText(view),
   ].filter((part) => part !== "").join("  ");
 }
 

@@ -21,9 +21,6 @@ export interface VideoProgress extends BatchVideoView {
 /** The progress of a batch so far. */
 export interface BatchProgress {
   readonly videos: readonly VideoProgress[];
-  readonly startedAt: Instant;
-  /** Fraction of the bytes already done at `startedAt`, from 0 to 1. */
-  readonly startedShare: number;
 }
 
 /** Returns a batch whose videos from index `from` on are replaced. */
@@ -36,7 +33,7 @@ export function withVideos(
     ...batch.videos.slice(0, from),
     ...listed.map((one) => ({ ...one, job: EMPTY_JOB_PROGRESS })),
   ];
-  return { ...batch, videos, startedShare: from === 0 ? shareDone(videos) : batch.startedShare };
+  return { videos };
 }
 
 /** Returns the batch with an event of one video applied. */
@@ -49,7 +46,7 @@ export function advanceBatch(
   const before = batch.videos[index]?.job;
   if (before === undefined) return batch;
   const job = isProgress(event) ? advance(before, event, now) : EMPTY_JOB_PROGRESS;
-  return { ...batch, videos: batch.videos.with(index, { ...video, job }) };
+  return { videos: batch.videos.with(index, { ...video, job }) };
 }
 
 /** Returns the finished fraction of the batch, weighted by file size as a proxy for length. */

@@ -36,13 +36,12 @@ export class BatchScreen {
   readonly #repeats = new RepeatedNotes();
   readonly #pulse: DisplayPulse;
   readonly #progressEvents = new ProgressEvents();
-  #view: BatchProgress;
+  #view: BatchProgress = { videos: [] };
 
   constructor(io: Io, options: BatchScreenOptions) {
     const { json, clock } = options;
     this.#io = io;
     this.#options = options;
-    this.#view = { videos: [], startedAt: clock.now(), startedShare: 0 };
     this.#pulse = new DisplayPulse(systemTimers, io.isTerminal, () => {
       if (this.#area !== undefined) return this.#area.update();
       for (const line of batchHeartbeatLines(this.#view, pathStyle(io), clock.now())) io.out(line);

@@ -38,7 +38,6 @@ function shardProgress(tasks: readonly ReportingTask[], parts: readonly number[]
   return { ...count, per_second, left_ms };
 }
 
-/** A waiting video is taken to be as long as the running ones. */
 function batchProgress(
   tasks: readonly ReportingTask[],
   reports: readonly PhaseProgress[],
@@ -46,17 +45,33 @@ function batchProgress(
   const inState = (wanted: string) => tasks.filter(({ state }) => state === wanted).length;
   const done = inState("succeeded");
   const total = done + inState("running") + inState("queued");
-  // The exports of one video run beside the prediction of the next.
-  const phase = reports.every(({ format }) => format) ? "exporting" : "predicting";
-  const count = { phase, done, total, unit: "videos" } as const;
+  const count = { phase: batchPhase(reports), done, total, unit: "videos" } as const;
+  const left_ms = batchLeftMs(reports, inState("queued"));
+  return left_ms === undefined ? count : { ...count, left_ms };
+}
+
+/** The exports of one video run beside the prediction of the next. */
+function batchPhase(reports: readonly PhaseProgress[]): "exporting" | "predicting" {
+  return reports.every(({ format }) => format) ? "exporting" : "predicting";
+}
+
+/**
+ * Returns a batch's time left at the pace that its running videos report, if any does. Each `waiting`
+ * video is taken to be as long as the running ones.
+ */
+export function batchLeftMs(
+  reports: readonly PhaseProgress[],
+  waiting: number,
+): number | undefined {
+  const phase = batchPhase(reports);
   const paced = reports.filter((one) => one.phase === phase && one.per_second);
-  if (paced.length === 0) return count;
+  if (paced.length === 0) return undefined;
   const videoMs =
     sum(paced.map(({ total = 0, per_second = 1 }) => total / per_second * SECOND_MS)) /
     paced.length;
   const runningMs = paced.map(({ left_ms = 0 }) => left_ms);
-  const sharedMs = (sum(runningMs) + inState("queued") * videoMs) / paced.length;
-  return { ...count, left_ms: Math.round(Math.max(sharedMs, ...runningMs)) };
+  const sharedMs = (sum(runningMs) + waiting * videoMs) / paced.length;
+  return Math.round(Math.max(sharedMs, ...runningMs));
 }
 
 function sum(values: readonly (number | undefined)[]): number {

@@ -44,7 +44,7 @@ export function countText({ done, total, unit, epoch_size: size }: PhaseProgress
 }
 
 /** Empty until the pace is known, and at the end. */
-export function leftText({ left_ms: leftMs = 0 }: PhaseProgress): string {
+export function leftText({ left_ms: leftMs = 0 }: Pick<PhaseProgress, "left_ms">): string {
   return leftMs === 0 ? "" : `${wholeSeconds(Math.max(leftMs, SECOND_MS))} left`;
 }
 

@@ -1,9 +1,11 @@
 /** Tests how a batch is printed: redrawn in place, line by line, and as JSON. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { instant } from "../../../lib/base/time.ts";
+import { HOUR_MS, instant } from "../../../lib/base/time.ts";
 import { liveBatchLines } from "../../../lib/cli/batch/batch_display.ts";
-import { showBatch } from "./batch_story.ts";
+import { advance, EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
+import { fakeIo } from "../fake_io.ts";
+import { showBatch, video } from "./batch_story.ts";
 
 Deno.test("a terminal shows one line for the whole batch and one for each worker", () => {
   const { io } = showBatch({ isTerminal: true, columns: 100 }, 10);
@@ -11,7 +13,7 @@ Deno.test("a terminal shows one line for the whole batch and one for each worker
   // deno-lint-ignore no-control-regex -- the cursor's movements are left out
   const lines = last.replace(/\u001b\[\d*[A-Z]/g, "").replace("\r", "").trimEnd().split("\n");
   deepEqual(lines, [
-    "videos  █████░░░░░░░░░░░ 0 of 3 videos  1000 frames/s  2.0s left",
+    "videos  █████░░░░░░░░░░░ 0 of 3 videos  1000 frames/s  1s left",
     "gpu-a   fly1.mp4  predicting  ████████░░░░░░░░ 50 %  50 of 100 frames  1s left  500 frames/s",
     "gpu-b   fly2.mp4  predicting  ████████░░░░░░░░ 50 %  50 of 100 frames  1s left  500 frames/s",
   ]);
@@ -23,11 +25,26 @@ Deno.test("a job that counts no frames is shown as running, beside the end of it
     ...video,
     name: "/data/experiments/study/day1/cage.slp",
   }));
-  const batch = { videos: named, startedAt: instant(0), startedShare: 0 };
+  const batch = { videos: named };
   equal(
     liveBatchLines(batch, io, instant(0))[1],
     "gpu-a   …nts/study/day1/cage.slp  running, for 0s",
   );
+});
+
+Deno.test("a batch's time left follows the current pace, however long it has waited", () => {
+  const now = instant(7 * HOUR_MS);
+  const count = { phase: "predicting", done: 20, total: 200, unit: "frames" } as const;
+  const progress = { ...count, per_second: 2, left_ms: 90_000 };
+  const job = advance(EMPTY_JOB_PROGRESS, { type: "progress", progress }, now);
+  const videos = [
+    video("done.mp4", { state: "succeeded" }),
+    video("predicted.mp4", { state: "running", job }),
+    video("uploaded.mp4", { state: "running" }),
+    video("queued.mp4"),
+  ];
+  // 180 frames of one video and 200 of two more, at 2 a second.
+  match(liveBatchLines({ videos }, fakeIo({ columns: 100 }), now)[0] ?? "", /4m 50s left$/);
 });
 
 Deno.test("a log gets one line per milestone, and tracker output only with --verbose", () => {
