@@ -8,6 +8,7 @@
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
+import { runNumberOf } from "../../protocol/job/run.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import {
   ownerOf,
@@ -107,9 +108,16 @@ function byArrival({ rows, entries, isLiving }: QueueInfo): readonly QueuedReque
   return requests.toSorted(compareRequests);
 }
 
-/** Returns the open requests as queries report them. */
+/**
+ * Returns the open requests as queries report them.
+ *
+ * An absent keeper's request to restart a job is left out. That keeper could not withdraw it when the
+ * job's worker returned or the job ended, so it does not show that anything still waits.
+ */
 export function waitingIn(info: QueueInfo): readonly Waiting[] {
-  return requestsIn(info).filter(({ isOver }) => !isOver).map(
+  const isListed = ({ isOver, is_present, job_id }: QueuedRequest) =>
+    !isOver && (is_present || runNumberOf(job_id) === 1);
+  return requestsIn(info).filter(isListed).map(
     ({ rows: _rows, isOver: _isOver, ...waiting }) => waiting,
   );
 }

@@ -49,6 +49,10 @@ const cases: [string, Written, string, readonly WorkerEntry[]][] = [
   ["a b", [["w1", "b", row()], ["w2", "a", row()]], "w1 w2", []],
   ["(a) b", [["w1", "a", row()], ["w2", "b", row({ ticket: 2 })]], "w2", []],
   ["(a)", [["w1", "a", row({ standing: "away" })]], "w1", []],
+  // A request to restart a job is listed only while its keeper is there to withdraw it.
+  ["aaaaaaaaaaaarun2abcdef", [["w1", "aaaaaaaaaaaarun2abcdef", row()]], "w1", []],
+  ["", [["w1", "aaaaaaaaaaaarun2abcdef", row()]], "w2", []],
+  ["", [["w1", "aaaaaaaaaaaarun2abcdef", row({ standing: "away" })]], "w1", []],
   // The client moved to another worker, and keeps its earliest position.
   [
     "a b",
