@@ -79,7 +79,7 @@ export function pageJobsOf(
     return {
       id: worker === undefined || counts !== undefined ? jobId : `${jobId} on ${worker}`,
       jobId: jobOfRunId(jobId),
-      name: cleanText(job.title ?? job.runName ?? runName ?? jobId),
+      name: cleanText(job.title ?? job.runName ?? runName ?? jobOfRunId(jobId)),
       model: cleanText(job.model ?? ""),
       kind: cleanText(job.kind ?? ""),
       ...shown.step && { step: shown.step },
@@ -95,7 +95,7 @@ export function pageJobsOf(
         : state === "running" && view?.alive
         ? timeLeft(view, jobId, nowMs)
         : timeTaken(job),
-      ...jobProgress(job, progress, models),
+      ...markStop(job, jobProgress(job, progress, models)),
       models,
     };
   };
@@ -126,16 +126,34 @@ function timeTaken({ startedAtMs, endedAtMs }: JobView): string {
   return formatDuration(Math.max(0, endedAtMs - startedAtMs));
 }
 
+function markStop({ isStoppedEarly }: JobView, shown: Progress): Progress {
+  if (!isStoppedEarly) return shown;
+  const progress = shown.progress === "" ? "Stopped early" : `${shown.progress}, stopped early`;
+  return { ...shown, progress };
+}
+
 function jobProgress(
-  { position, counts, flaggedTasks }: JobView,
+  { position, counts, flaggedTasks, tasks }: JobView,
   current: PhaseProgress | undefined,
   models: readonly PageJobModel[],
 ): Progress {
   // A batch shows the counts of its tasks, and a pair those of its models.
   const isOfModels = models.length > 1 && models.some(({ state }) => state === "running");
   if (current !== undefined && current.unit !== "videos" && !isOfModels) return pagePhase(current);
-  if (position !== undefined && (counts === undefined || models.length > 0)) {
+  const shards = tasks.filter(({ role }) => role === "shard");
+  const isSharded = counts !== undefined && shards.length > 0;
+  if (position !== undefined && (counts === undefined || models.length > 0 || isSharded)) {
     return { progress: `Number ${position} in the queue`, share: null };
+  }
+  if (isSharded) {
+    // The merge is a task too, but to its user the job is one video.
+    const done = shards.filter(({ state, isPartial }) =>
+      state === "succeeded" && !isPartial
+    ).length;
+    return {
+      progress: `${done} of ${shards.length} shards done`,
+      share: share(done, shards.length),
+    };
   }
   // The finished tasks of other people's jobs are not listed, so their models cannot be counted.
   if (counts === undefined || (models.length > 0 && counts.total !== undefined)) {

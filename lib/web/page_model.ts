@@ -34,7 +34,7 @@ export function pageModelOf(
   nowMs: number,
 ): PageModel {
   const nameOf = namesAmong(room.list.workers);
-  const gpus = roomGpus(room.list.workers, nowMs);
+  const gpus = roomGpus(room.list, nowMs);
   return {
     room: cleanText(room.name),
     warning: warningOf(room),

@@ -36,10 +36,10 @@ export function taskTitles(jobs: readonly ShownJob[]): ShownRoom["titles"] {
   );
 }
 
-/** Returns the name of a run, or its ID if neither its record nor its worker tells it. */
+/** Returns the name of a run, or its job's ID if neither its record nor its worker tells it. */
 export function runTitle(id: JobId, worker: PeerId | undefined, room: ShownRoom): string {
   return room.titles.get(jobOfRunId(id)) ??
-    (worker && givenName(room.workers.get(worker)?.progress.get(id))) ?? id;
+    (worker && givenName(room.workers.get(worker)?.progress.get(id))) ?? jobOfRunId(id);
 }
 
 /** Returns a job of the job API as the dashboard uses it. */

@@ -3,7 +3,6 @@
 import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
 import { type GpuRow, isGpu, type RoomGpus } from "../../client/view/room_gpus.ts";
-import { personOf } from "../../protocol/member/person.ts";
 import { count, formatMemory } from "../../text/amount.ts";
 import type { Column } from "./table.ts";
 
@@ -52,8 +51,7 @@ function memoryText({ totalMb, usedMb }: GpuRow): string {
   return `${Number((usedMb / unitMb).toFixed(1))}/${formatMemory(totalMb)}`;
 }
 
-function usersText({ job, holder, others }: GpuRow): string {
-  const person = job && personOf(job);
+function usersText({ job, person, holder, others }: GpuRow): string {
   const hold = job && holder && `held by ${holder}`;
   return [person ?? holder, hold, others].filter((user) => user !== undefined).join(", ") || "-";
 }

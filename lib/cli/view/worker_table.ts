@@ -49,7 +49,7 @@ export function workerLines(
   { showsAdmin = false }: { readonly showsAdmin?: boolean | undefined } = {},
 ): string[] {
   const nameOf = namesAmong(list.workers);
-  const gpus = roomGpus(list.workers, Date.now());
+  const gpus = roomGpus(list, Date.now());
   const footer = footerOf(list, gpus, answered, nameOf, showsAdmin)
     .flatMap((line) => wrapText(line, screen.columns))
     .map((line) => paint(line, "dim", screen.isColored));

@@ -39,7 +39,7 @@ const SECTION_ROWS_MIN = 3;
 /** Renders the view in at most `rows` lines of at most `columns` characters. */
 export function topLines(view: TopView, { columns, rows, isColored }: LiveScreen): string[] {
   const fit = (text: string) => fitText(cleanText(text), columns);
-  const gpus = roomGpus(view.list.workers, Date.now());
+  const gpus = roomGpus(view.list, Date.now());
   const lines = stateLines(view, gpus).map((text, index) =>
     paint(fit(text), index === 0 ? "bold" : "yellow", isColored)
   );

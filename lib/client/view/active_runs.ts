@@ -5,7 +5,7 @@ import { givenName } from "../../protocol/job/shared_name.ts";
 import type { ProgressSummary } from "../../protocol/link/progress_message.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
-import { ownerOf } from "../../protocol/worker/queue_message.ts";
+import { ownerOf, slotOwner } from "../../protocol/worker/queue_message.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { ProgressPoll } from "../../remote/monitor/progress_poll.ts";
 import { trainingName } from "./job_names.ts";
@@ -21,7 +21,7 @@ export function activeRuns(list: WorkerList, self: JobParty): TaskView[] {
       ...job.isStarted ? { state: "running" } : { state: "queued", detail: "reserved" },
       worker: view.peer_id,
       position: undefined,
-      ...ownership(job, self),
+      ...ownership(slotOwner(job, list.waiting), self),
       ...unnamed,
       startedAtMs: undefined,
       queueStatus: undefined,

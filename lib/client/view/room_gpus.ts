@@ -1,6 +1,7 @@
 /** Lists and counts a room's GPUs, for every front end. */
 
 import { MINUTE_MS } from "../../base/time.ts";
+import { personOf } from "../../protocol/member/person.ts";
 import { isTryingTrainer } from "../../protocol/worker/fitness.ts";
 import { freeAtMsOf } from "../../protocol/worker/free_time.ts";
 import { appleGpuModel, occupiedReason, otherProgramsOn } from "../../protocol/worker/gpu_fit.ts";
@@ -8,6 +9,7 @@ import { holdOn } from "../../protocol/worker/hold.ts";
 import { isPool } from "../../protocol/worker/pool.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
+import { slotOwner } from "../../protocol/worker/queue_message.ts";
 import { cpuJobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import {
   type CurrentJob,
@@ -39,6 +41,8 @@ export interface GpuRow {
   readonly usedMb: number | undefined;
   readonly status: GpuRowStatus;
   readonly job: CurrentJob | undefined;
+  /** The person whose job that is. */
+  readonly person: string | undefined;
   /** The person who holds its worker. */
   readonly holder: string | undefined;
   /** The other programs that use it. */
@@ -48,6 +52,9 @@ export interface GpuRow {
   /** The time until its job or hold should end, rounded up to minutes. 0 if that is overdue. */
   readonly leftMs: number | undefined;
 }
+
+/** What a worker's own entry says about a row. */
+type SlotRow = Omit<GpuRow, "person">;
 
 /** The table of a room's GPUs. */
 export interface RoomGpus {
@@ -64,14 +71,18 @@ export function onlineWorkers({ workers }: WorkerList): WorkerView[] {
 }
 
 /** Returns the rows of `workers` in their order, and the counts. `nowMs` is the time since 1970. */
-export function roomGpus(workers: readonly WorkerView[], nowMs: number): RoomGpus {
-  const rows = workers.flatMap((worker) => rowsOf(worker, nowMs));
+export function roomGpus(
+  { workers, waiting }: Pick<WorkerList, "workers" | "waiting">,
+  nowMs: number,
+): RoomGpus {
+  const rows = workers.flatMap((worker) => rowsOf(worker, nowMs))
+    .map((row) => ({ ...row, person: row.job && personOf(slotOwner(row.job, waiting)) }));
   const gpus = rows.filter((row) => isGpu(row) && isOnline(row.worker));
   return { rows, total: gpus.length, free: gpus.filter(({ status }) => status === "free") };
 }
 
 /** Whether a row stands for a GPU. */
-export function isGpu({ device }: GpuRow): boolean {
+export function isGpu({ device }: Pick<GpuRow, "device">): boolean {
   return typeof device === "number";
 }
 
@@ -79,9 +90,9 @@ function isOnline({ alive, status }: WorkerView): boolean {
   return alive && status !== "left";
 }
 
-function rowsOf(worker: WorkerView, nowMs: number): GpuRow[] {
+function rowsOf(worker: WorkerView, nowMs: number): SlotRow[] {
   const slots = slotsOf(worker).map((slot, position) => slotRow(worker, slot, position, nowMs));
-  const cpuJobs = (worker.alive ? cpuJobsOf(worker) : []).map((job): GpuRow => ({
+  const cpuJobs = (worker.alive ? cpuJobsOf(worker) : []).map((job): SlotRow => ({
     worker,
     device: "CPU",
     model: undefined,
@@ -95,11 +106,11 @@ function rowsOf(worker: WorkerView, nowMs: number): GpuRow[] {
     leftMs: undefined,
   }));
   // The processor on which those jobs run is not free.
-  const isReplaced = (row: GpuRow) => cpuJobs.length > 0 && !isGpu(row) && row.status === "free";
+  const isReplaced = (row: SlotRow) => cpuJobs.length > 0 && !isGpu(row) && row.status === "free";
   return [...slots.filter((row) => !isReplaced(row)), ...cpuJobs];
 }
 
-function slotRow(worker: WorkerView, slot: WorkerView, position: number, nowMs: number): GpuRow {
+function slotRow(worker: WorkerView, slot: WorkerView, position: number, nowMs: number): SlotRow {
   const { metadata, alive } = slot;
   const device = deviceOf(slot, position);
   const model = propertyOf(metadata, "gpu_model");

@@ -68,6 +68,8 @@ export interface TaskView {
   readonly progress?: PhaseProgress | undefined;
   /** Set if it is a prediction that was stopped, and so lacks frames or exports. */
   readonly isPartial?: true;
+  /** Set if it is no prediction, and was ended by `stop`. */
+  readonly isStoppedEarly?: true;
   /** Why it waits in the queue. */
   readonly queueStatus: QueueStatus | undefined;
   readonly kind?: string;

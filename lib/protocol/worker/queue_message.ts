@@ -97,6 +97,17 @@ export function isJobOfRequest(
     [request, ownerOf(request)].some(({ client_id }) => haveOneKey(client_id, job.client_id));
 }
 
+/** Returns the owner of the job on a slot, which names a keeper instead while it only holds a turn. */
+export function slotOwner(
+  job: JobClient & Pick<Waiting, "job_id">,
+  waiting: readonly Waiting[] = [],
+): JobClient {
+  const request = waiting.find(({ job_id, client_id }) =>
+    job_id === job.job_id && client_id === job.client_id
+  );
+  return request?.needs.owner ?? job;
+}
+
 /**
  * Maximum length of a row as JSON. Workers reject a change with a longer row, and every change that
  * depends on it.

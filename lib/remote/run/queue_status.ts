@@ -8,7 +8,12 @@ import { maintenanceReason, needsOfRequest, unfitReason } from "../../protocol/w
 import { awaitedSlotOf, occupiedReason, reservingWorker } from "../../protocol/worker/gpu_fit.ts";
 import { holdAgainst } from "../../protocol/worker/hold.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
-import { type Needs, ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
+import {
+  type Needs,
+  ownerOf,
+  slotOwner,
+  type Waiting,
+} from "../../protocol/worker/queue_message.ts";
 import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerStatus, WorkerView } from "../../protocol/worker/worker.ts";
 import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
@@ -157,7 +162,9 @@ function waitReasonsOf(
       freeAtMs,
     }));
   }
-  const of = job === null ? "another job" : `${job.job_id} from ${personOf(job)}`;
+  const of = job === null
+    ? "another job"
+    : `${job.job_id} from ${personOf(slotOwner(job, list.waiting))}`;
   switch (status) {
     case "available": {
       const occupied = occupiedReason(slot.metadata.properties, needs);

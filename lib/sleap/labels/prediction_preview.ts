@@ -4,6 +4,7 @@ import type { File } from "h5wasm/node";
 import type { PoseRange, PoseWindow, PredictionPreview } from "./preview_schema.ts";
 import { PresenceTimeline } from "./presence_timeline.ts";
 import { shownPoses, type StoredPose } from "./shown_poses.ts";
+import { partialFrames } from "./stored_provenance.ts";
 import { LabelTable } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { LabelsRefused } from "./training_package/refusal.ts";
@@ -82,6 +83,7 @@ export async function previewPredictions(path: string): Promise<PredictionPrevie
       size: shape ?? extentOf(file),
       first,
       last,
+      partial: partialFrames(file),
       windowFrames: Math.min(Math.ceil(WINDOW_POINTS / pointsPerFrame), WINDOW_FRAMES_MAX),
       labelledFrames,
       timeline: presence.animals(),

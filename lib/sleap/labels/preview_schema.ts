@@ -35,6 +35,8 @@ export const predictionPreviewSchema = z.object({
   /** The first and last frame that was saved. */
   first: z.int().min(0),
   last: z.int().min(0),
+  /** Set if its job was stopped: how many of the requested frames it has. */
+  partial: z.object({ frames: z.int().min(0), total: z.int().min(0) }).optional(),
   /** How many frames to read at a time. */
   windowFrames: z.int().min(1),
   /** How many frames have a user label. */

@@ -7,11 +7,21 @@ import { jsonMembers } from "./tables/core/python_text.ts";
 import { stringAttribute, textsIn } from "./training_package/label_texts.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 
+const partialSchema = z.object({ frames: z.int().min(0), frames_total: z.int().min(0) });
+
 /** Returns the path from which SLEAP had opened the labels at `path` when it last saved them. */
 export async function formerPath(path: string): Promise<string | undefined> {
   const provenance = await withLabelsFile(path, "r", storedProvenance);
   const decoded = decodeJson(provenance.get("filename") ?? "", z.string());
   return decoded.ok ? decoded.value : undefined;
+}
+
+/** Returns how many frames a stopped prediction has, by the mark of `partial_result.py`. */
+export function partialFrames(file: File): { frames: number; total: number } | undefined {
+  const decoded = decodeJson(storedProvenance(file).get("sleap_rtc_partial") ?? "", partialSchema);
+  return decoded.ok
+    ? { frames: decoded.value.frames, total: decoded.value.frames_total }
+    : undefined;
 }
 
 /** Returns each entry as JSON. Newer files keep them apart from the rest of their metadata. */

@@ -137,6 +137,8 @@ export interface PagePredictions {
   /** The part of it that was predicted on, if not all. Poses count from its corner. */
   readonly crop: CropBox | null;
   readonly frames: number;
+  /** Set if the job was stopped: how many of the requested frames the file has. */
+  readonly partial?: { readonly frames: number; readonly total: number } | undefined;
   /** The first frame that was predicted on. */
   readonly first: number;
   /** `GET /api/jobs/ID/poses/N` has this many frames, from N times this number on. */

@@ -5,7 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { requestAction, UNLOADED, useJobs } from "./api.ts";
 import { FilesPanel } from "./files.tsx";
 import { LogPanel } from "./job_log.tsx";
-import type { PageAction, PageDetail, PageOutcome } from "./job_model.ts";
+import type { PageAction, PageDetail, PageOutcome, PagePredictions } from "./job_model.ts";
 import { Bar, Facts, JobLink, JobStateDot, Panel, Time } from "./panel.tsx";
 import { PlayerPanel } from "./player.tsx";
 import { PreviewsPanel } from "./previews.tsx";
@@ -19,7 +19,7 @@ const BUTTONS: Readonly<Record<PageAction, readonly [label: string, question?: s
   stop: ["Stop", "Stop this job early, and keep its results so far?"],
   cancel: ["Cancel", "Cancel this job, and discard its unfinished work?"],
   rerun: ["Rerun"],
-  "rerun-failed": ["Rerun failed"],
+  "rerun-failed": ["Rerun unfinished"],
   download: ["Download"],
 };
 
@@ -68,7 +68,7 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
       <MetricsPanel models={models} />
       <CurvesPanel models={models} />
       <PreviewsPanel models={models} isLive={isLive} />
-      {!isBatch && <QualityPanel rows={quality.rows} />}
+      {!isBatch && <QualityPanel rows={quality.rows} partial={partialIn(results)} />}
       {detail.maySave && (
         <FilesPanel
           id={id}
@@ -100,6 +100,10 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
   );
 }
 
+function partialIn(results: TaskResults): PagePredictions["partial"] {
+  return Object.values(results).find((found) => found?.predictions?.partial)?.predictions?.partial;
+}
+
 interface StateProps {
   /** Whether the table below also has the videos of other jobs. */
   readonly isPartOfStudy: boolean;
@@ -120,6 +124,8 @@ function StatePanel({ detail, results, problem, isPartOfStudy }: StateProps): VN
       : [],
     ...problem === "" ? [] : [problem],
   ];
+  const partial = partialIn(results);
+  const progress = partial ? `${partial.frames} of ${partial.total} frames` : job.progress;
   return (
     <Panel id="state" title="Job">
       <div class="spread">
@@ -140,7 +146,7 @@ function StatePanel({ detail, results, problem, isPartOfStudy }: StateProps): VN
           ["Model", job.model],
           ["Owner", job.owner],
           ["Worker", job.worker],
-          [isPartOfStudy ? "This job's part of the study" : "Progress", job.progress],
+          [isPartOfStudy ? "This job's part of the study" : "Progress", progress],
           ["Time", job.time],
           ["Submitted", submittedAtMs !== null && <Time key="start" atMs={submittedAtMs} />],
           ["Ended", job.endedAtMs !== null && <Time key="end" atMs={job.endedAtMs} />],

@@ -2,8 +2,9 @@
 
 import type { VNode } from "preact";
 import { useAnswer } from "./api.ts";
-import type { PageQuality } from "./job_model.ts";
+import type { PagePredictions, PageQuality } from "./job_model.ts";
 import { Facts, Panel, wrappable } from "./panel.tsx";
+import { figuresOfPartial } from "./quality_text.ts";
 
 const NO_ROWS: readonly PageQuality[] = [];
 
@@ -45,16 +46,26 @@ export function QualityLimits({ rows }: Pick<LoadedQuality, "rows">): VNode | nu
 }
 
 /** One video has one row. Labels may have several. */
-export function QualityPanel({ rows }: Pick<LoadedQuality, "rows">): VNode | null {
+export function QualityPanel(
+  { rows, partial }: Pick<LoadedQuality, "rows"> & Pick<PagePredictions, "partial">,
+): VNode | null {
   return rows.length === 0 ? null : (
     <Panel id="quality" title="Quality">
+      {partial && <p>These figures cover only the {partial.frames} frames from before the stop.</p>}
       {rows.map((row) => (
         <div key={row.videoIndex}>
           {rows.length > 1 && <h3>Video {row.videoIndex + 1}</h3>}
           <p>
             <QualityVerdict row={row} />
           </p>
-          <Facts facts={[...row.figures, ...row.proofreading?.facts ?? []]} />
+          <Facts
+            facts={[
+              ...partial && rows.length === 1
+                ? figuresOfPartial(row.figures, partial)
+                : row.figures,
+              ...row.proofreading?.facts ?? [],
+            ]}
+          />
         </div>
       ))}
       <QualityLimits rows={rows} />

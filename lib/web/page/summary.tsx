@@ -5,11 +5,11 @@ import type { PageModel } from "./model.ts";
 
 /** The room in four figures. */
 export function Summary({ model }: { readonly model: PageModel }): VNode {
-  const { workers, jobs, gpus: { free, total } } = model;
+  const { workers, jobs, queue, gpus: { free, total } } = model;
   const figures = [
     total === 0 ? ["GPUs", "none"] : ["GPUs free", free, `of ${total}`],
     ["Running", jobs.reduce((sum, { running }) => sum + running, 0)],
-    ["Queued", jobs.reduce((sum, { queued }) => sum + queued, 0)],
+    ["Queued", queue.length],
     ["Workers", workers.filter(({ isAlive }) => isAlive).length],
   ];
   return (

@@ -234,7 +234,7 @@ test("status and placement", async (on, driver) => {
     await on(machine, async (options, log) => {
       await using setup = await gpuSetup([], new Config([]), options);
       const worker = await listed(setup.slots);
-      const status = roomGpus([worker], 0).rows.map(({ model, status, others }) =>
+      const status = roomGpus({ workers: [worker] }, 0).rows.map(({ model, status, others }) =>
         `${model}: ${status}${others === undefined ? "" : ", used"}`
       );
       deepEqual(status, machine.status, name);
@@ -262,7 +262,7 @@ test("GPUs that no job can use", async (on) => {
   await on({ gpus: [LOCKED] }, async (options) => {
     await using setup = await start(options);
     const worker = await listed(setup.slots);
-    deepEqual(roomGpus([worker], 0).free, []);
+    deepEqual(roomGpus({ workers: [worker] }, 0).free, []);
     const { result, message } = healthOf(worker);
     deepEqual([result, message], [
       "warning",

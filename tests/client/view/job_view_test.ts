@@ -6,6 +6,7 @@ import { jobViews, type ViewSources } from "../../../lib/client/view/job_view.ts
 import { stateLabel } from "../../../lib/client/view/state_label.ts";
 import type { JobView } from "../../../lib/client/view/task_view.ts";
 import { nextStep } from "../../../lib/keeper/core/next_step.ts";
+import { presumption } from "../../../lib/keeper/core/presumed_loss.ts";
 import { acceptedOrigins, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn, type TaskInfo, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema, roomIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
@@ -66,6 +67,15 @@ for (const [name, record, worker, expected] of STANDINGS) {
     assert.deepEqual(found.map((job) => `${stateLabel(job)} ${job.state}`), [expected]);
   });
 }
+
+Deno.test("job view: a task that is only presumed lost has no date of its end", () => {
+  const records = [presumption(run(3)), { runs: [run(3, "lost")] }];
+  const found = records.flatMap((record) => rows([task(record)], { list: list([OFFLINE], []) }));
+  assert.deepEqual(found.map((job) => [stateLabel(job), job.endedAtMs]), [["lost", undefined], [
+    "lost",
+    0,
+  ]]);
+});
 
 Deno.test("job view: an unfinished task names its failed GPU, also after it has moved", () => {
   const properties = { ...KEEPER.metadata.properties, gpu_index: 1, gpu_fault: "GPU is lost" };

@@ -50,7 +50,7 @@ const CASES: [what: string, Properties, Partial<WorkerView>, rows: string, count
 for (const [what, properties, rest, ...wanted] of CASES) {
   Deno.test(`GPU rows: ${what}`, () => {
     const worker = view("w1", { ...rest, metadata: { tags: [], properties } });
-    const { rows, free, total } = roomGpus([worker], 0);
+    const { rows, free, total } = roomGpus({ workers: [worker] }, 0);
     const shown = rows.map(({ device, status }) => `${device} ${status}`).join(", ");
     deepEqual([shown, `${free.length}/${total}`], wanted);
   });

@@ -3,6 +3,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { previewPredictions, readPoses } from "../../../lib/sleap/labels/prediction_preview.ts";
+import { withLabelsFile } from "../../../lib/sleap/labels/training_package/labels_file.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 import { writeTables } from "./label_tables.ts";
@@ -19,6 +20,18 @@ Deno.test("a preview has the video's size, its tracks, and the animals of every 
   deepEqual([shape, first, last], [{ frames: 100, height: 64, width: 64 }, 0, 99]);
   deepEqual(timeline, Array.from({ length: 100 }, (_, frame) => [frame, frame % 10 ? 2 : 3]));
 });
+
+Deno.test("a preview says how many of the requested frames a stopped prediction has", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "arena.partial.predictions.slp");
+    await Deno.writeFile(path, await Deno.readFile(fixture("predictions.slp")));
+    equal((await previewPredictions(path))?.partial, undefined);
+    const provenance = JSON.stringify({ sleap_rtc_partial: { frames: 100, frames_total: 12_000 } });
+    await withLabelsFile(path, "a", (file) => {
+      file.create_dataset({ name: "provenance_json", data: [provenance] });
+    });
+    deepEqual((await previewPredictions(path))?.partial, { frames: 100, total: 12_000 });
+  }));
 
 Deno.test("a window has the poses of its frames, and is empty beyond the end", async () => {
   const read = (from: number, to: number) =>

@@ -324,7 +324,7 @@ Deno.test({
         await lab.start([...track, "--run-name", "day1"]).exited(HANG_MS);
         await page.goto(own.at("/"));
         await page.locator("#jobs").getByRole("link", { name: "day1" }).click();
-        await sees(/day1.*failed.*Modelresults.*1\/2 done, 1 failed.*Rerun failed/);
+        await sees(/day1.*failed.*Modelresults.*1\/2 done, 1 failed.*Rerun unfinished/);
         await page.getByRole("button", { name: "Show the log" }).click();
         await browser.sees("Log", "broken.mp4: Cannot read the video");
         await inspect("batch");
