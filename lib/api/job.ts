@@ -54,7 +54,7 @@ import type { PreparedPlan } from "../client/submit/prepared_plan.ts";
 import { type DetachedJob, submitAndDetach, submitAndFollow } from "../client/submit/submission.ts";
 import { JobSubmitter } from "../client/submit/submitter.ts";
 import { awaitHandOver } from "../client/tasks/hand_over.ts";
-import { endJob, type EndOptions, type EndReport } from "../client/tasks/job_ending.ts";
+import { endJob, type EndOptions, type EndReport } from "../client/follow/end_request.ts";
 import { explainJob, type Explanation } from "../client/tasks/job_explanation.ts";
 import { findView, isJobOf, subscribedJobs, viewWithId } from "../client/tasks/job_listing.ts";
 import { jobLog, type LogLine, type LogOptions } from "../client/tasks/job_log.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { RoomOptions } from "../../../lib/client/connection/job_context.ts";
 import type { FollowOptions } from "../../../lib/client/follow/following.ts";
 import { Room } from "../../../lib/api/room.ts";
-import type { EndedTask } from "../../../lib/client/tasks/job_ending.ts";
+import type { EndedTask } from "../../../lib/client/follow/end_request.ts";
 import { resultOf } from "../../../lib/client/view/follow_result.ts";
 import { onlyProgress } from "../../../lib/client/view/job_event.ts";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";

@@ -12,12 +12,8 @@ import { systemClock } from "../../os/clock.ts";
 import { parseJobOptions } from "../../planning/job_description.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import {
-  type FollowerInput,
-  type FollowRules,
-  TaskFollower,
-} from "../follow/core/task_follower.ts";
-import { followedRoom } from "../follow/followed_room.ts";
+import { type FollowerInput, type FollowRules, TaskFollower } from "./core/task_follower.ts";
+import { followedRoom } from "./followed_room.ts";
 
 const RULES: FollowRules = {
   isFetchOnly: false,
