@@ -73,7 +73,7 @@ Deno.test("a job and its GPU show the same time left", () => {
 });
 
 Deno.test("a video in two shards counts those, and not its merge", () => {
-  const tasks = (["shard", "shard", "merge"] as const).map((role, at) =>
+  const tasks = (["shard", "shard", "prediction"] as const).map((role, at) =>
     task({ runs: at === 0 ? [run(1, "succeeded")] : [] }, {
       id: taskIdIn(INFO.id, at + 1),
       count: 3,
