@@ -46,9 +46,9 @@ type Flags = InferValue<typeof parser>;
 export const trainerCommand = defineCommand({
   examples: [
     "sleap-rtc trainer install",
-    "sleap-rtc trainer install 0.3.4 --build cu126",
+    "sleap-rtc trainer install 0.3.5 --build cu126",
     "sleap-rtc trainer list --json",
-    "sleap-rtc trainer remove 0.3.4",
+    "sleap-rtc trainer remove 0.3.5",
   ],
   exits: ["terminated"],
   parser,

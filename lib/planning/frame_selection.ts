@@ -4,7 +4,6 @@ import { z } from "zod";
 import { kindTraits } from "../protocol/job/job_kind.ts";
 import { settingsIn } from "../sleap/config/legacy_config.ts";
 import { VALIDATION_FRACTION } from "../sleap/config/saved_training.ts";
-import { opensWhenEmpty } from "../sleap/labels/resolved_labels.ts";
 import type { VideoUsage } from "../sleap/labels/training_package/video_usage.ts";
 import { exportsRead, rendersVideo } from "../sleap/runner/prediction_export.ts";
 import { predictionShape } from "../sleap/runner/tracking_option.ts";
@@ -18,10 +17,9 @@ const PACKED_PREDICTIONS_MAX = 10_000;
 
 /**
  * From the most to the least demanding. `opened`: the trainer only checks that the video exists, which
- * a package of the needed frames satisfies too. `legacy`: only `sleap-nn track`, the predecessor of
- * `predict`, opens it. `optional`: it is read if this computer has it.
+ * a package of the needed frames satisfies too. `optional`: it is read if this computer has it.
  */
-const NEEDS = ["frames", "opened", "optional", "legacy", "none"] as const;
+const NEEDS = ["frames", "opened", "optional", "none"] as const;
 /** How much a job depends on a video. */
 export type Need = typeof NEEDS[number];
 
@@ -102,14 +100,13 @@ export function predictionSelection(prediction: unknown): FrameSelection {
   const other = kindTraits(kind).predicts ? undefined : "all";
   const packed = filter === "user" ? "user" : filter === "suggested" ? "suggestions" : other;
   return {
-    need: ({ frames, ...video }, index) => {
+    need: ({ frames }, index) => {
       const selected = filter ? frames[filter] : frames.user + frames.predicted + frames.empty;
       if (only !== undefined && index !== only) return "none";
       if (parsed.export_only && (usesPosesOnly || selected === 0)) {
         return selected > 0 && exportsRead("times", parsed) ? "optional" : "none";
       }
-      if (only === undefined && selected === 0) return opensWhenEmpty(video) ? "none" : "legacy";
-      return usesPosesOnly ? "legacy" : "frames";
+      return usesPosesOnly || only === undefined && selected === 0 ? "none" : "frames";
     },
     packed: ranges === undefined && only === undefined ? packed : undefined,
   };

@@ -67,7 +67,7 @@ export async function findJobVideos(
   for (const { match, rejected, unconfirmed, ...video } of sought) {
     const isNeeded = video.isNeeded && (video.need !== "optional" || match !== undefined);
     videos.push({ ...video, isNeeded, local: match?.paths });
-    if (!isNeeded || video.need === "legacy" && match === undefined) continue;
+    if (!isNeeded) continue;
     const { files: [first = ""], labels, labelsPath } = video;
     if (match !== undefined) {
       const [name = ""] = match.names;

@@ -237,7 +237,7 @@ export async function saveProvenance(
   }
 }
 
-/** A wrapper script may give any file the name of predictions. */
+/** A plain trainer may give any file the name of predictions. */
 async function originOf(folder: string, files: readonly FileEntry[]): Promise<{ origin?: string }> {
   const predictions = files.find(({ path }) => isPredictionsFile(path));
   if (predictions === undefined) return {};
@@ -272,7 +272,7 @@ function groupByRecord(files: readonly FileEntry[]): Map<string, readonly FileEn
     .map((path) => path.slice(0, path.lastIndexOf("/") + 1));
   const modelOf = (path: string) => models.find((model) => path.startsWith(model));
   const loose = paths.filter((path) => modelOf(path) === undefined);
-  // A wrapper script may leave files of its own beside the predictions.
+  // A plain trainer may leave files of its own beside the predictions.
   const main = loose.find(isPredictionsFile) ?? loose.find((path) => !isExportedFile(path)) ??
     loose[0] ?? "";
   return Map.groupBy(files, ({ path }) => {

@@ -167,6 +167,7 @@ class Machine:
             "TMPDIR": str(self.home),
             "DENO_NO_UPDATE_CHECK": "1",
             "SLEAP_RTC_INVITE": invite,
+            "SLEAP_RTC_PLAIN_TRAINER": "1",
             **env,
         }
 

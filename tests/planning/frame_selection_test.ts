@@ -22,11 +22,11 @@ const train = (data: string, hasValidation = false) =>
   trainingSelection({ text: `data_config: { ${data} }`, modelType: "bottomup" }, hasValidation);
 
 const cases: [string, FrameSelection, string][] = [
-  ["track", track({}), "frames frames none legacy"],
+  ["track", track({}), "frames frames none none"],
   ["one video", track({ video_index: 2 }), "none none frames none"],
-  ["suggested frames", track({ frame_filter: "suggested" }), "none none frames legacy"],
-  ["identities only", track({ models: [] }), "legacy legacy none legacy"],
-  ["optical flow", track({ models: [], options: { use_flow: true } }), "frames frames none legacy"],
+  ["suggested frames", track({ frame_filter: "suggested" }), "none none frames none"],
+  ["identities only", track({ models: [] }), "none none none none"],
+  ["optical flow", track({ models: [], options: { use_flow: true } }), "frames frames none none"],
   ["a random split", train("user_instances_only: false"), "frames none none none"],
   ["validation labels", train("", true), "frames opened opened opened"],
   [

@@ -56,7 +56,6 @@ class Project {
     const job = this.stack.use(
       await deliverVideos(prepared, {
         support: "uploads",
-        hasLegacyPredictor: false,
         ask: () => Promise.reject(new Error("No worker has mounts")),
         env: (name) => name === "PATH" ? this.folder : undefined,
         signal: new AbortController().signal,

@@ -43,7 +43,7 @@ const request_facts = requestFactsSchema.parse({
   videos: none,
 });
 
-Deno.test("predictions get the record, whatever else a wrapper script leaves beside them", () =>
+Deno.test("predictions get the record, whatever else a plain trainer leaves beside them", () =>
   withFolder(async (folder) => {
     const sha256 = sha256Schema.parse("0".repeat(64));
     const files = ["arguments.json", "predictions.slp"].map((path) => ({ path, bytes: 1, sha256 }));

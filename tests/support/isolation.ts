@@ -93,6 +93,8 @@ export function isolate(): () => void {
     // PyTorch's idle threads would spin, and take the cores from other tests.
     OMP_WAIT_POLICY: "PASSIVE",
     PYTHONDONTWRITEBYTECODE: "1",
+    // Most stand-ins for sleap-nn are shell scripts.
+    SLEAP_RTC_PLAIN_TRAINER: "1",
     TZ: "UTC",
   });
   Deno.chdir(cwd);

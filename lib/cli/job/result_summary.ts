@@ -20,9 +20,7 @@ import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import type { DisplayFlags } from "./job_screens.ts";
 import { viewingHints } from "./sleap_label.ts";
 
-const NO_ACCURACY =
-  "The accuracy was not measured. That needs a worker without a wrapper script. " +
-  "If you have one, see `sleap-rtc logs`.";
+const NO_ACCURACY = "The accuracy was not measured. See `sleap-rtc logs`.";
 
 /** Downloaded results. */
 export interface LocalResults extends KnownResults, Pick<Measured, "missing"> {

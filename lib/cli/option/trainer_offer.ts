@@ -2,6 +2,7 @@
 
 import { message } from "@optique/core/message";
 import { sleapNn } from "../../sleap/runner/sleap_nn.ts";
+import { isSupported } from "../../sleap/runner/sleap_nn_version.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import type { Config, Environment } from "../../settings/config.ts";
 import { CLUSTER_BUILD } from "../../worker/core/torch_build.ts";
@@ -14,13 +15,14 @@ import {
 } from "../../worker/install/trainer_plan.ts";
 import { managedTrainers } from "../../worker/trainer/managed_trainers.ts";
 import { findProgram } from "../../worker/trainer/trainer_search.ts";
+import { installedPackage } from "../../worker/trainer/trainer_version.ts";
 import type { Io } from "../terminal/io.ts";
 import { toggle } from "../terminal/toggle.ts";
 
 /** `--install-trainer`. */
 export const installTrainerOption = toggle(
   "--install-trainer",
-  message`If no sleap-nn is found, install it in the data folder without asking`,
+  message`If no supported sleap-nn is found, install it in the data folder without asking`,
 );
 
 /** The options of a worker or pool that decide whether and what to install. */
@@ -32,16 +34,20 @@ export interface TrainerFlags {
   readonly gpus?: readonly number[];
 }
 
-/** Whether the runners need sleap-nn, and none is named, installed or found. */
+/** Whether the runners need sleap-nn, and none is named, or installed or found in a supported version. */
 export async function lacksTrainer(
   runners: readonly string[],
   config: Config,
   env: Environment,
 ): Promise<boolean> {
   const isNeeded = runners.length === 0 || runners.includes(sleapNn.name);
-  return isNeeded && sleapNn.program !== undefined && config.get("worker.sleap_nn") === undefined &&
-    (await managedTrainers(env)).length === 0 &&
-    await findProgram(sleapNn.program, env) === undefined;
+  const isNamed = config.get("worker.sleap_nn") !== undefined;
+  if (!isNeeded || isNamed || sleapNn.program === undefined) return false;
+  if ((await managedTrainers(env)).some(({ version }) => isSupported(version))) return false;
+  const found = await findProgram(sleapNn.program, env);
+  if (found === undefined) return true;
+  const installed = await installedPackage(found, sleapNn.name);
+  return installed !== undefined && !isSupported(installed.version);
 }
 
 /**
@@ -61,7 +67,11 @@ export async function offerTrainer(flags: TrainerFlags, config: Config, io: Io):
     );
   }
   if (!flags.installTrainer) {
-    io.err(cleanText(`No sleap-nn was found. This computer can use ${describeTrainerPlan(plan)}.`));
+    io.err(
+      cleanText(
+        `No supported sleap-nn was found. This computer can use ${describeTrainerPlan(plan)}.`,
+      ),
+    );
     const answer = await ask?.("Install it in sleap-rtc's data folder? [y/N] ", {
       isSecret: false,
     });

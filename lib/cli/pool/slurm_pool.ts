@@ -31,6 +31,7 @@ import { loadIdentity } from "../../settings/credentials.ts";
 import { holdManagedTrainers } from "../../worker/install/trainer_store.ts";
 import { ShutdownWaits } from "../../worker/shutdown_waits.ts";
 import { sandboxFault } from "../../worker/trainer/bubblewrap.ts";
+import { usableTrainers } from "../../worker/trainer/usable_trainers.ts";
 import { runWorker } from "../../worker/worker.ts";
 import type { WorkerReady } from "../../worker/worker_options.ts";
 import { openLog } from "../option/log_option.ts";
@@ -91,6 +92,10 @@ export async function runSlurmPool(flags: PoolFlags, io: Io): Promise<number> {
   const mounts = await openMounts(config);
   using log = await openLog(flags, io, "info");
   using _guard = guardAgainstBrokenConnections(log);
+  const signal = io.interruption();
+  const search = { env: io.env, log, signal, spareFolder: home };
+  const executables = await usableTrainers(setup.executables, search);
+  if (executables === undefined) return EXIT.ok;
   const environment = { ...Deno.env.toObject(), ...settings && { SLEAP_RTC_CONFIG: settings } };
   const ca = config.get("ca")?.value;
   const takesOnlyOwnJobs = await willTakeOnlyOwnJobs(flags, { config, home, io, log });
@@ -106,14 +111,14 @@ export async function runSlurmPool(flags: PoolFlags, io: Io): Promise<number> {
       "The sbatch options do not request a GPU. Most clusters need `-- --gres gpu:1`.",
     );
   }
-  const signal = io.interruption();
   const waits = new ShutdownWaits(systemClock, log);
   const life = runWorker({
     room,
     identity,
     name,
     folder: path,
-    ...setup,
+    runners: setup.runners,
+    executables,
     mounts,
     maps: config.get("maps")?.value ?? [],
     tags: config.get("worker.tags")?.value ?? [],

@@ -22,7 +22,7 @@ import type { PathStyle } from "../terminal/output_style.ts";
 const MAP_HINT = "1 is best; strict, so use it only to compare models";
 const MISSING = {
   not_evaluated: `${UNMEASURED_REASON} Train for longer, or label more frames.`,
-  old_sleap_nn: "The worker needs sleap-nn 0.3.2 or newer to save them.",
+  old_sleap_nn: "It was trained with a sleap-nn before 0.3.2, which saved none.",
   unknown: "The trainer saved none that can be read.",
 } as const;
 

@@ -25,11 +25,8 @@ import { holdManagedTrainers } from "../../worker/install/trainer_store.ts";
 import type { ShutdownPolicy } from "../../worker/jobs/shutdown_policy.ts";
 import { type AtExit, ShutdownWaits } from "../../worker/shutdown_waits.ts";
 import type { Sandbox } from "../../worker/trainer/sandbox.ts";
-import {
-  trainerLimitWarning,
-  untestedShortcutWarning,
-} from "../../worker/trainer/trainer_limits.ts";
-import { withReportedVersion } from "../../worker/trainer/version_query.ts";
+import { untestedShortcutWarning } from "../../worker/trainer/trainer_limits.ts";
+import { usableTrainers } from "../../worker/trainer/usable_trainers.ts";
 import { runWorker } from "../../worker/worker.ts";
 import type { WorkerReady, WorkerSettings } from "../../worker/worker_options.ts";
 import type { OfferedSlot } from "../../worker/worker_slots.ts";
@@ -188,7 +185,12 @@ async function serve(
   await using services = new AsyncDisposableStack();
   const atExit: AtExit = (subject, stop, limitMs) =>
     services.defer(() => waits.step(subject, stop(), limitMs));
-  const executables = await examineTrainers(machine, signal);
+  const search = { env: io.env, log, signal, spareFolder: machine.home };
+  const executables = await usableTrainers(machine.executables, search);
+  if (executables === undefined) return;
+  for (const warning of trainersOf(executables).map(untestedShortcutWarning)) {
+    if (warning !== undefined) log.write("warning", warning);
+  }
   const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
   const worker = { peerId: identity.peerIdOf(name), takesOnlyOwnJobs };
   const { room, info, onReady } = await openRoom(log, worker, atExit);
@@ -212,19 +214,6 @@ async function serve(
       return Deno.exit(exitCodeOf(kind));
     },
   });
-}
-
-/** Asks wrapper scripts for their versions, and warns of what each version cannot do. */
-async function examineTrainers(
-  { executables: found, home, log }: Machine,
-  signal: AbortSignal,
-): Promise<RunnerSetup["executables"]> {
-  const executables = await withReportedVersion(found, { log, signal, spareFolder: home });
-  const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
-  for (const warning of [limits, ...trainersOf(executables).map(untestedShortcutWarning)]) {
-    if (warning !== undefined) log.write("warning", warning);
-  }
-  return executables;
 }
 
 function settingsOf(flags: ServedFlags, config: Config): WorkerSettings {

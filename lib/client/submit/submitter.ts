@@ -346,7 +346,7 @@ async function chooseForJob(
     };
   };
   const chosen = await choose({ ...one, preferredTrainer });
-  const workers = await workersWithFitTrainer(keeper.list, { ...request, ...one });
+  const workers = workersWithFitTrainer(keeper.list, { ...request, ...one });
   return workers === undefined ? chosen : await choose({ ...chosen.named, workers });
 }
 

@@ -5,6 +5,7 @@ import { addMs, msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { variableKey } from "../../os/platform/environment.ts";
+import { PLAIN_TRAINER_VARIABLE } from "../../sleap/runner/sleap_nn_program.ts";
 import { type PipedChild, startPiped } from "../../os/platform/piped_child.ts";
 import { signalChild } from "../../os/platform/process_group.ts";
 import { selfCommand } from "../../os/self_command.ts";
@@ -192,10 +193,13 @@ export class Program {
   }
 }
 
-/** Omits the `SLEAP_RTC_` variables, so that a lab cannot join the user's real room. */
+/** Omits the `SLEAP_RTC_` variables that could make a lab join the user's real room. */
 function inheritedEnvironment(): Record<string, string> {
-  const own = Object.entries(Deno.env.toObject());
-  return Object.fromEntries(own.filter(([name]) => !variableKey(name).startsWith("SLEAP_RTC_")));
+  const isInherited = (name: string) =>
+    name === PLAIN_TRAINER_VARIABLE || !variableKey(name).startsWith("SLEAP_RTC_");
+  return Object.fromEntries(
+    Object.entries(Deno.env.toObject()).filter(([name]) => isInherited(name)),
+  );
 }
 
 function parseLine(text: string): Line | undefined {

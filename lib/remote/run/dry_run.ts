@@ -62,7 +62,7 @@ export async function dryRun(
   const preferredTrainer = await preferredTrainerOf(request);
   const kept = withKeptTrainer({ ...addressed, preferredTrainer }, list.workers);
   const constraints = { ...kept, runner: request.spec.runner };
-  const unfit = await trainerRefusals(request, eligibleWorkers(list, needsOf(constraints)));
+  const unfit = trainerRefusals(request, eligibleWorkers(list, needsOf(constraints)));
   const workers = list.workers.filter(({ peer_id }) => !unfit.has(peer_id));
   const { candidates } = chooseWorkers(workers, constraints);
   const { session, backend } = linked;

@@ -8,7 +8,7 @@ import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { writerVersion } from "../../sleap/config/writer_version.ts";
 import { sleapNn } from "../../sleap/runner/sleap_nn.ts";
 import { trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
-import { compareVersions } from "../../sleap/runner/sleap_nn_version.ts";
+import { compareVersions, isSupported } from "../../sleap/runner/sleap_nn_version.ts";
 import { isResuming, pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
 import { hasTrainer } from "../../sleap/runner/trainer_info.ts";
 import { type AddressedRequest, constraintsOf, type OriginalJob } from "./job_request.ts";
@@ -19,7 +19,8 @@ import { needsOf } from "./worker_choice.ts";
 
 /**
  * Returns the version that wrote a job's checkpoints, or else its configurations or models. If they
- * differ, it is the newest, which is the likeliest to read them all. A pinned job has no preference.
+ * differ, it is the newest, which is the likeliest to read them all. A pinned job has no preference,
+ * and neither has one from an unsupported version.
  */
 export async function preferredTrainerOf(job: OriginalJob): Promise<string | undefined> {
   if (job.spec.runner !== sleapNn.name || pinnedVersion(job.spec) !== undefined) return undefined;
@@ -70,5 +71,5 @@ function newestWriter(configs: readonly string[]): string | undefined {
   return configs.flatMap((config) =>
     trainerVersionSchema.safeParse(writerVersion(config)).data ?? []
   )
-    .toSorted(compareVersions).at(-1);
+    .filter(isSupported).toSorted(compareVersions).at(-1);
 }

@@ -7,7 +7,6 @@ import { findSimilar } from "@optique/core/suggestion";
 import { z } from "zod";
 import { quote } from "../../base/text.ts";
 import type { ConfigFault } from "./config_fault.ts";
-import { installAdvice } from "./install_advice.ts";
 import TABLE from "./sleap_nn_keys.json" with { type: "json" };
 import { readYaml } from "./yaml_text.ts";
 
@@ -82,14 +81,6 @@ function unknownPath(
 function explain(path: readonly string[], version: string, sections: Sections): string {
   const section = path.slice(0, -1).join(".");
   const name = path.at(-1) ?? "";
-  const accepting = LISTED_VERSIONS.slice(LISTED_VERSIONS.indexOf(version))
-    .filter((later) => acceptedKeys(later).get(section)?.includes(name));
-  const since = accepting[0];
-  const newest = accepting.at(-1);
-  if (newest !== undefined) {
-    return `${path.join(".")} needs sleap-nn ${since} or newer, but the worker has ${version}; ` +
-      `${installAdvice(newest)}, or remove the key`;
-  }
   const problem = `sleap-nn ${version} has no key ${quote(name)} ${placeOf(section)}`;
   const homes = [...sections].flatMap(([home, names]) => names.includes(name) ? [home] : []);
   // Of several sections that have the key, suggest the one that contains the others.

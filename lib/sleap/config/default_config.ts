@@ -92,7 +92,6 @@ function suitableModels({ animals, nodes }: LabelFacts): readonly DefaultType[] 
 }
 
 function configOf(modelType: DefaultType, { hasNegativeFrames }: LabelFacts): DefaultConfig {
-  // sleap-nn before 0.1.3 refuses the key, so only labels that need it get it.
   const negative = hasNegativeFrames && takesNegativeFrames(modelType)
     ? "\n  use_negative_frames: true"
     : "";

@@ -1,11 +1,9 @@
 /** Writes the labels that a trainer opens: the uploaded ones, with this worker's paths of the videos. */
 
 import { basename, dirname, join } from "node:path";
-import { videoPattern } from "../../base/video_type.ts";
 import { padPathFor, type PathPair } from "../../text/path_translation.ts";
 import { nameOf, parentOf } from "../runner/foreign_path.ts";
 import type { ForeignLabels, IndexedVideo } from "./foreign_labels.ts";
-import type { ListedVideo } from "./training_package/video_list.ts";
 
 /** The folder within a job's own that holds one numbered folder for each rewritten labels file. */
 export const RESOLVED_NAME = "resolved";
@@ -16,21 +14,14 @@ export interface PlacedVideo extends IndexedVideo {
   readonly paths: readonly string[] | undefined;
 }
 
-/** Whether sleap-io can open an empty file in place of the video, and still knows its shape. */
-export function opensWhenEmpty({ files: [first = ""], shape }: ListedVideo): boolean {
-  return shape !== undefined && videoPattern("opens_empty").test(first);
-}
-
 /**
  * Writes `target`, which shows the labels at `source` with the given videos. Returns how to translate
  * the paths in it back for results.
- *
- * @param opensUnread Whether the trainer opens even the videos that it reads no frame of.
  */
 export async function writeResolved(
   { source, target }: { readonly source: string; readonly target: string },
   videos: readonly PlacedVideo[],
-  { reader, opensUnread }: { readonly reader: ForeignLabels; readonly opensUnread: boolean },
+  reader: ForeignLabels,
 ): Promise<PathPair[]> {
   await Deno.mkdir(dirname(target), { recursive: true, mode: 0o700 });
   const replacements = new Map<number, readonly string[]>();
@@ -41,12 +32,7 @@ export async function writeResolved(
     const number = unused.getOrInsert(parentOf(file), unused.size);
     return join(dirname(target), "unused", String(number), nameOf(file));
   };
-  for (const { index, files, shape, paths } of videos) {
-    if (opensUnread && paths === undefined && opensWhenEmpty({ files, shape })) {
-      const path = placeholder(files[0] ?? "");
-      await Deno.mkdir(dirname(path), { recursive: true });
-      await Deno.writeTextFile(path, "");
-    }
+  for (const { index, files, paths } of videos) {
     const pairs = files.map((there, at) => ({ there, here: paths?.[at] ?? placeholder(there) }));
     for (const { here, there } of pairs) {
       // One entry stands for a whole folder of images.

@@ -20,7 +20,6 @@ import NEGATIVE_CENTROIDS from "./sleap_rtc_worker/fixes/negative_centroids.py" 
   type: "text",
 };
 import ORDERED_VIDEOS from "./sleap_rtc_worker/fixes/ordered_videos.py" with { type: "text" };
-import UNREADABLE_VIDEO from "./sleap_rtc_worker/fixes/unreadable_video.py" with { type: "text" };
 import VIDEO_DECODERS from "./sleap_rtc_worker/fixes/video_decoders.py" with { type: "text" };
 import VIDEO_DESCRIPTION from "./sleap_rtc_worker/fixes/video_description.py" with { type: "text" };
 import VIDEO_PACKETS from "./sleap_rtc_worker/fixes/video_packets.py" with { type: "text" };
@@ -168,7 +167,6 @@ export const WORKER_FILES = {
   "fixes/lost_colour.py": LOST_COLOUR,
   "fixes/negative_centroids.py": NEGATIVE_CENTROIDS,
   "fixes/ordered_videos.py": ORDERED_VIDEOS,
-  "fixes/unreadable_video.py": UNREADABLE_VIDEO,
   "fixes/video_decoders.py": VIDEO_DECODERS,
   "fixes/video_description.py": VIDEO_DESCRIPTION,
   "fixes/video_packets.py": VIDEO_PACKETS,

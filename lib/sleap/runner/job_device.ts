@@ -15,12 +15,12 @@ export const TRIAL_MODEL_VARIABLE = "SLEAP_RTC_TRIAL_MODEL";
 /** The error of a job whose trainer has ignored its GPU. `required_gpus.py` begins its own alike. */
 export const CPU_FALLBACK = "PyTorch cannot use the job's GPU: sleap-nn chose the CPU";
 
-/** The lines of a training, of `predict`, of the legacy `track`, and of `merge_shards.py`. */
+/** The lines of a training, of `predict`, and of `merge_shards.py`. */
 const NAMES_DEVICE = new RegExp(
   [
     /Training on ([a-z]{1,16})(?::\d+)? accelerator/,
     /Loaded inference model \|.*? device=([a-z]{1,16})/,
-    /(?:Using device:|^Shards were predicted on) ([a-z]{1,16})/,
+    /^Shards were predicted on ([a-z]{1,16})/,
   ].map(({ source }) => source).join("|"),
 );
 

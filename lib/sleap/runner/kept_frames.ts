@@ -5,12 +5,7 @@ import { isRendered } from "./prediction_export.ts";
 import type { KeptFrames } from "./runner.ts";
 import type { Executables } from "./runner_command.ts";
 import type { TrackingRequest } from "./sleap_nn_job.ts";
-import { trainerPythonOf, trainerVersionOf } from "./sleap_nn_program.ts";
-import { isOlder } from "./sleap_nn_version.ts";
-
-/** The first versions with the functions that `inventory.json` lists for these hooks. */
-const PREDICTION_HOOK_SINCE = "0.3.3";
-const STOPPED_TRACKING_SINCE = "0.3.5";
+import { trainerPythonOf } from "./sleap_nn_program.ts";
 
 /**
  * The frames from which a step without checkpoints can take five minutes on one core. Rendering does
@@ -52,16 +47,11 @@ export function uncountedObstacle({ phase, done }: PhaseCount): string | undefin
 }
 
 function obstacleOf(
-  { models, next_predictions = [] }: TrackingRequest,
+  { next_predictions = [] }: TrackingRequest,
   executables: Omit<Executables, "self">,
 ): string | undefined {
-  const version = trainerVersionOf(executables);
-  const since = models.length > 0 ? PREDICTION_HOOK_SINCE : STOPPED_TRACKING_SINCE;
   if (trainerPythonOf(executables) === undefined) {
-    return "its worker starts sleap-nn through a wrapper script";
-  }
-  if (version === undefined || isOlder(version, since)) {
-    return `that needs sleap-nn ${since} or later`;
+    return "its worker runs sleap-nn as a plain command";
   }
   return next_predictions.length > 0 ? "it consists of several predictions" : undefined;
 }

@@ -3,7 +3,6 @@
 import { z } from "zod";
 import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { enabledAmong } from "./option_group.ts";
-import { predictionProgramOf } from "./sleap_nn_version.ts";
 
 /** The options that turn a filter of `prediction_filters.py` on, unless they are 0. */
 const FILTERS = [
@@ -20,12 +19,7 @@ const filteringSchema = z.object({
 });
 
 /** Returns whether a job has filters but no model. */
-function filtersPredictions(spec: unknown): boolean {
+export function filtersPredictions(spec: unknown): boolean {
   const { options = {} } = boundedParse(spec, filteringSchema).data ?? {};
   return enabledAmong(options, FILTERS).length > 0;
-}
-
-/** Returns whether that version of sleap-nn would ignore the job's filters if it ran alone. */
-export function needsOwnFilters(spec: unknown, version: string | undefined): boolean {
-  return filtersPredictions(spec) && predictionProgramOf(version) === "predict";
 }

@@ -3,9 +3,8 @@
 import { frameRanges } from "../../base/frames.ts";
 import { QUALITY_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
-import { type InstalledProgram, pythonCommand, type RunnerPaths } from "./runner_command.ts";
+import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
 import type { TrackingRequest } from "./sleap_nn_job.ts";
-import { canShard, omitsEmptyFrames } from "./sleap_nn_version.ts";
 import { orderArgs } from "./stage_order.ts";
 import { QUALITY_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME, TRAINED_FOLDER } from "./training_field.ts";
@@ -23,7 +22,7 @@ export function isMeasured(
 export function qualityStages(
   spec: TrackingRequest,
   { inputOf, output, names }: RunnerPaths,
-  { python, version = "" }: Pick<InstalledProgram, "python" | "version"> = {},
+  python: string | undefined,
 ): Stage[] {
   if (python === undefined || !isMeasured(spec)) return [];
   const [range, ...more] = spec.frames === undefined ? [] : frameRanges(spec.frames);
@@ -39,8 +38,7 @@ export function qualityStages(
     predictions: spec.export_only ? inputOf(spec.package) : `${output}/${PREDICTIONS_NAME}`,
     names,
     record,
-    keeps_empty_frames: canShard(version) && !omitsEmptyFrames(version) &&
-      spec.options?.["no_empty_frames"] !== true,
+    keeps_empty_frames: spec.options?.["no_empty_frames"] !== true,
     target_animals: countOf("tracking_target_instance_count"),
     tracks_labels: spec.models.length === 0,
     may_omit_frames: spec.models.length === 0 && (spec.frames ?? spec.frame_filter) === undefined,

@@ -100,20 +100,9 @@ imageio_ffmpeg.get_ffmpeg_exe()`;
   return pythonCommand(python, ["-c", check]);
 }
 
-/** Returns why these options cannot be met if the trainer's Python is unknown. */
-export function resultRefusal(
-  { restore_source_videos: restored = false, export: formats = [] }: ResultOptions,
-  python: string | undefined,
-): string | undefined {
-  if (python !== undefined) return undefined;
-  const wanted = "sleap-nn must be installed with uv, pip or conda";
-  const got = "but this worker uses a custom program";
-  if (restored === true) {
-    // Otherwise the predictions would refer to a temporary package that no longer exists.
-    return `${wanted} to predict on extracted frames, ${got}; use a .pkg.slp exported from SLEAP`;
-  }
-  if (formats.length === 0) return undefined;
-  const tool = formats.some(isRendered) ? "render" : "convert";
-  return `${wanted} for --export, ${got}; remove --export, and run \`sio ${tool}\` on the ` +
-    "downloaded results";
+/** Returns what these options need our Python programs for, as `plainRefusal` takes it. */
+export function resultNeeds(
+  { restore_source_videos: restored, export: formats = [] }: ResultOptions,
+): Record<string, boolean> {
+  return { "predict on extracted frames": restored === true, "run --export": formats.length > 0 };
 }

@@ -50,8 +50,6 @@ export interface Stage {
   readonly model?: number;
   /** Set if it may be repeated with a smaller batch. */
   readonly retry?: BatchRetry;
-  /** A notice for the job's log, if the stage works differently on this worker. */
-  readonly note?: string;
 }
 
 /** A file or folder that a job names among its inputs. */
@@ -165,7 +163,7 @@ export interface Runner {
    * Returns the self-test's prediction for a version of the trainer. Its `package` is a sample video,
    * and its model is the folder that the training writes. It tracks if `isTracked` and the version can.
    */
-  readonly trialPrediction?: (version: string | undefined, isTracked: boolean) => JobSpec;
+  readonly trialPrediction?: (isTracked: boolean) => JobSpec;
   /** Returns why `spec` is invalid, naming the first invalid field. */
   faultOf(spec: JobSpec): string | undefined;
   /**

@@ -20,9 +20,7 @@ export interface InstalledProgram {
   readonly path: string;
   /** Absent if neither its metadata nor the program reports it. */
   readonly version?: string;
-  /** Whether it was asked for its version, and answered. */
-  readonly answersVersion?: boolean;
-  /** Whether `version` is known only from that answer. */
+  /** Whether `version` is known only from its answer to `--version`. */
   readonly isVersionReported?: boolean;
   /** Whether it was installed from a repository or folder, and so may differ from that release. */
   readonly isFromSource?: boolean;
@@ -30,9 +28,22 @@ export interface InstalledProgram {
   readonly lacksTransformers?: boolean;
   /** Whether `sleap-rtc trainer install` installed it. */
   readonly isManaged?: boolean;
-  /** The Python that runs it, if it is an installer's unmodified script. */
+  /** The Python that runs it. A running worker lacks it only for a plain trainer. */
   readonly python?: string;
+  /** The environment that `path` gives to that Python, if it is a wrapper script. */
+  readonly wrapper?: WrapperVariables;
+  /** The folder with its metadata, if `path` is a wrapper script. */
+  readonly packageFolder?: string;
 }
+
+/** The variables that a wrapper script sets and removes. */
+export interface WrapperVariables {
+  readonly set: Readonly<Record<string, string>>;
+  readonly unset: readonly string[];
+}
+
+/** Names a trainer's wrapper script, so that the sandbox shows the files that it mentions. */
+export const WRAPPER_VARIABLE = "SLEAP_RTC_WRAPPER";
 
 /** A custom command that the worker's owner allows. `program` is absolute. */
 export interface DeclaredCommand {
@@ -87,6 +98,8 @@ export interface EnvironmentPlan {
   readonly set: Readonly<Record<string, string>>;
   /** The trainer's Python. Its own CUDA libraries go before any that are inherited. */
   readonly python?: string;
+  /** Changes what is inherited. It cannot change `set`, which has the job's GPUs and safeguards. */
+  readonly wrapper?: WrapperVariables;
 }
 
 /** The `CUDA_VISIBLE_DEVICES` that hides all GPUs. */

@@ -6,9 +6,10 @@ import { accuracyStages } from "./accuracy_stage.ts";
 import { framesFault } from "./frame_selection.ts";
 import { deviceIn } from "./job_device.ts";
 import { keptFramesOf, repetitionNotice } from "./kept_frames.ts";
+import { filtersPredictions } from "./prediction_filter.ts";
 import { qualityStages } from "./quality_stage.ts";
 import { PARTIAL_COPY_NAME, SURVEY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
-import { resultRefusal, resultStages } from "./result_stages.ts";
+import { resultNeeds, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob } from "./runner.ts";
 import { shardFolders, shardStage } from "./shard_command.ts";
 import { DEFAULT_BATCH_SIZE } from "./sleap_nn_command.ts";
@@ -26,15 +27,8 @@ import {
   tracksInParallel,
 } from "./sleap_nn_prediction.ts";
 import { SLEAP_NN_PROGRAM, trainerPythonOf } from "./sleap_nn_program.ts";
-import {
-  filterRefusal,
-  pinRefusal,
-  pipelineRefusal,
-  predictionRefusal,
-  shardRefusal,
-} from "./sleap_nn_refusal.ts";
+import { pinRefusal, plainRefusal } from "./sleap_nn_refusal.ts";
 import { trainingRunnerJob } from "./sleap_nn_training.ts";
-import { predictionProgramOf } from "./sleap_nn_version.ts";
 
 /**
  * PyTorch's own overhead, about half of this, plus a small network. Higher: small models wait
@@ -93,7 +87,7 @@ export const sleapNn = defineRunner<Training | TrackingRequest>({
     max_epochs: 1,
     batch_size: 2,
   },
-  trialPrediction: (version, isTracked) => ({
+  trialPrediction: (isTracked) => ({
     kind: "track",
     runner: "sleap-nn",
     package: "animal.mp4",
@@ -102,12 +96,11 @@ export const sleapNn = defineRunner<Training | TrackingRequest>({
     batch_size: 50,
     // The model has learned nothing, but the tracker needs poses.
     peak_threshold: 0,
-    // The older `track` command has no tracker for a single-instance model.
-    ...(isTracked && predictionProgramOf(version) === "predict" && { options: { tracking: true } }),
+    ...(isTracked && { options: { tracking: true } }),
   }),
   schema: z.discriminatedUnion("kind", [trainingSchema, trackingSchema]).superRefine(
     (spec, context) => {
-      const fault = predictionSettingsOf(spec).map(({ frames }) => framesFault(frames, true)).find(
+      const fault = predictionSettingsOf(spec).map(({ frames }) => framesFault(frames)).find(
         Boolean,
       );
       if (fault !== undefined) context.addIssue(fault);
@@ -144,18 +137,20 @@ function trackingJob(spec: TrackingRequest): RunnerJob {
     epochsMax: () => undefined,
     batchSize: () => spec.batch_size ?? DEFAULT_BATCH_SIZE,
     refusal: (executables) =>
-      pinRefusal(spec, executables) ?? predictionRefusal(spec, executables) ??
-        pipelineRefusal(spec.models.length, executables) ?? shardRefusal(spec, executables) ??
-        filterRefusal(spec, executables) ?? resultRefusal(spec, trainerPythonOf(executables)),
+      pinRefusal(spec, executables) ?? plainRefusal(executables, {
+        "predict shards": shards !== undefined,
+        "filter existing predictions": filtersPredictions(spec),
+        ...resultNeeds(spec),
+      }),
     stages: (paths, executables) => {
       const python = trainerPythonOf(executables);
       const after = [
         ...accuracyStages(spec, paths, python),
         ...resultStages(spec, paths, executables),
-        ...qualityStages(spec, paths, executables.programs[SLEAP_NN_PROGRAM.name]),
+        ...qualityStages(spec, paths, python),
       ];
       if (shards !== undefined) {
-        if (python === undefined) throw new Error(shardRefusal(spec, executables));
+        if (python === undefined) throw new Error("A plain trainer cannot predict shards");
         const isSpooled = tracksInParallel(executables);
         const shard = { ...spec, shards, isOnCpu: executables.hidesGpus, isSpooled };
         return [shardStage(shard, paths, python), ...after];
@@ -187,10 +182,10 @@ function exportJob(spec: TrackingRequest): RunnerJob {
     logs: [],
     epochsMax: () => undefined,
     refusal: (executables) =>
-      pinRefusal(spec, executables) ?? resultRefusal(spec, trainerPythonOf(executables)),
+      pinRefusal(spec, executables) ?? plainRefusal(executables, resultNeeds(spec)),
     stages: (paths, executables) => [
       ...resultStages(spec, paths, executables, spec.package),
-      ...qualityStages(spec, paths, executables.programs[SLEAP_NN_PROGRAM.name]),
+      ...qualityStages(spec, paths, trainerPythonOf(executables)),
     ],
     needsCleanExit: true,
     workFiles: [PARTIAL_COPY_NAME],

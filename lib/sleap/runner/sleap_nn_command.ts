@@ -8,7 +8,6 @@ import { convertedName, OUTCOMES_NAME, WARNINGS_NAME } from "./result_files.ts";
 import type { RunnerPaths } from "./runner_command.ts";
 import type { TrackingRequest, Training } from "./sleap_nn_job.ts";
 import { framesArgument } from "./frame_selection.ts";
-import { predictionProgramOf } from "./sleap_nn_version.ts";
 import {
   PREDICTION_OPTIONS,
   type PredictionValues,
@@ -16,7 +15,6 @@ import {
 } from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 import { BATCH_SIZE_KEYS, configOverrides } from "./training_option.ts";
-import { DEFAULT_SEED } from "../config/saved_training.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
 import { offlineOverrides } from "../config/wandb.ts";
 
@@ -99,8 +97,7 @@ export function overriddenKeys(spec: Training, model: ModelRun): string[] {
   const paths = { inputOf: (path: string) => path, output: ".", texts: ".", names: "." };
   return [...jobOverrides(spec, paths, model), ...workerOverrides(spec, paths, model)].map((
     [key],
-  ) => key)
-    .filter((key) => !omittedDefaults(model).some(([omitted]) => omitted === key));
+  ) => key);
 }
 
 /** The overrides from the job's options. */
@@ -150,29 +147,12 @@ function workerOverrides(
     ["data_config.cache_img_path", "null"],
     ["data_config.use_existing_imgs", "false"],
     ["data_config.delete_cache_imgs_after_training", "true"],
-    ...omittedDefaults(model),
     ...offlineOverrides(model.config.text),
     // The original's fixed ports 9000 and 9001 conflict between jobs on one machine. Progress is
     // read from `training_log.csv` instead.
     ["trainer_config.zmq.controller_port", "null"],
     ["trainer_config.zmq.publish_port", "null"],
   ];
-}
-
-/**
- * Sets omitted keys to the defaults of a recent sleap-nn. Up to 0.2.0, it fails without the first two
- * when it evaluates the model after the last epoch. Old releases have no default seed, so each of a
- * training's processes would draw other validation frames.
- */
-function omittedDefaults({ config: { text } }: ModelRun): Override[] {
-  const defaults: Override[] = [
-    ["data_config.preprocessing.ensure_rgb", "false"],
-    ["data_config.preprocessing.ensure_grayscale", "false"],
-    ["trainer_config.seed", String(DEFAULT_SEED)],
-  ];
-  return defaults.filter(([key]) =>
-    !new RegExp(`^[^#\n]*\\b${key.split(".").at(-1)}\\b`, "m").test(text)
-  );
 }
 
 /** Whether the configuration sets `save_top_k` to 0. */
@@ -189,24 +169,23 @@ export type PredictionSettings =
   & Pick<TrackingRequest, "batch_size" | "options">;
 
 /**
- * Returns the prediction subcommand for that version, with its options in the original's order. It
- * writes one file.
+ * Returns the arguments of `sleap-nn predict`, with its options in the original's order. It writes one
+ * file.
  *
  * @param models The folders of the trained models.
  */
 export function predictionArgs(
   labels: string,
   models: readonly string[],
-  { output, settings, version, index = 0 }: {
+  { output, settings, index = 0 }: {
     readonly output: string;
     /** The index among the job's predictions. */
     readonly index?: number;
     readonly settings: PredictionSettings;
-    readonly version: string | undefined;
   },
 ): string[] {
   return [
-    predictionProgramOf(version),
+    "predict",
     "--data_path",
     labels,
     ...models.flatMap((model) => ["--model_paths", model]),

@@ -1,7 +1,7 @@
 /** Builds the stages in which sleap-nn predicts, after a training or by themselves. */
 
-import { FRAMES_FILE, framesFileText, needsSeek } from "./frame_selection.ts";
-import { needsOwnFilters } from "./prediction_filter.ts";
+import { FRAMES_FILE, framesFileText } from "./frame_selection.ts";
+import { filtersPredictions } from "./prediction_filter.ts";
 import { programArgs } from "./python_entry.ts";
 import type { RunnerJob, Stage } from "./runner.ts";
 import type { Executables, RunnerPaths } from "./runner_command.ts";
@@ -13,19 +13,11 @@ import {
   type PredictionSettings,
 } from "./sleap_nn_command.ts";
 import type { TrackingRequest, Training } from "./sleap_nn_job.ts";
-import {
-  SLEAP_NN_PROGRAM,
-  sleapNnCommand,
-  trainerPythonOf,
-  trainerVersionOf,
-} from "./sleap_nn_program.ts";
+import { SLEAP_NN_PROGRAM, sleapNnCommand, trainerPythonOf } from "./sleap_nn_program.ts";
 import { canSpool } from "./sleap_nn_version.ts";
 import { orderArgs } from "./stage_order.ts";
-import { FRAME_NOTE, PREDICTION_TITLE } from "./stage_title.ts";
+import { PREDICTION_TITLE } from "./stage_title.ts";
 import { flagPreventing } from "./tracking_option.ts";
-
-const INEXACT_SEEK = `${FRAME_NOTE} This worker starts sleap-nn through a wrapper script, so ` +
-  "sleap-nn finds --frames by time. If the video has dropped frames, it reads other frames.";
 
 /** Returns the options of each prediction that a job makes. */
 export function predictionSettingsOf(spec: Training | TrackingRequest): PredictionSettings[] {
@@ -68,20 +60,8 @@ export function predictionStages(
       ...(models.length > 0
         ? { retry: predictionRetry(prediction, paths.output) }
         : { isCpuOnly: true }),
-      ...(trainerPythonOf(executables) === undefined && seeksInVideo(job) &&
-        { note: INEXACT_SEEK }),
     };
   });
-}
-
-/** Whether a prediction jumps to frames that `exact_frames.py` would count from the start. */
-function seeksInVideo(
-  job: PredictionSettings & Pick<TrackingRequest, "package" | "models">,
-): boolean {
-  const readsVideo = !job.package.endsWith(".slp") ||
-    (job.video_index !== undefined && job.frame_filter === undefined &&
-      !job.package.endsWith(".pkg.slp"));
-  return job.models.length > 0 && readsVideo && needsSeek(job.frames);
 }
 
 function predictionProgram(
@@ -98,13 +78,12 @@ function predictionProgram(
     output: paths.output,
     index: job.index,
     settings: hasFile ? { ...job, frames: undefined } : job,
-    version: trainerVersionOf(executables),
   });
   const file = `${paths.texts}/${numberedName(FRAMES_FILE, job.index)}`;
   const frames = hasFile ? ["--frames", `@${file}`] : [];
   const isSpooled = job.isLast && job.models.length > 0 && job.options?.["tracking"] === true &&
     tracksInParallel(executables);
-  const isFiltered = needsOwnFilters(job, trainerVersionOf(executables));
+  const isFiltered = filtersPredictions(job);
   const entry = isSpooled
     ? orderArgs("tracking_entry", { allows_blocks: flagPreventing("blocks", args) === undefined })
     : programArgs(isFiltered ? "prediction_filters" : "prediction_entry");

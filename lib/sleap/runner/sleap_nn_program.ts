@@ -11,6 +11,13 @@ export const SLEAP_NN_PROGRAM = {
     "PATH, or test without it using --runner demo",
 } as const;
 
+/**
+ * If it is `1`, a trainer whose Python is out of reach runs as a plain command, without any fix. That
+ * is for stand-ins in tests.
+ */
+export const PLAIN_TRAINER_VARIABLE = "SLEAP_RTC_PLAIN_TRAINER";
+
+/** Returns `undefined` for a plain trainer. */
 export function trainerPythonOf({ programs }: Omit<Executables, "self">): string | undefined {
   return programs[SLEAP_NN_PROGRAM.name]?.python;
 }
@@ -19,7 +26,7 @@ export function trainerVersionOf({ programs }: Omit<Executables, "self">): strin
   return programs[SLEAP_NN_PROGRAM.name]?.version;
 }
 
-/** Runs sleap-nn through its Python if that is known, so that a training can be asked to stop. */
+/** Runs sleap-nn inside the program `entry`, or a plain trainer by itself. */
 export function sleapNnCommand(
   { programs, hidesGpus }: Executables,
   given: readonly string[],

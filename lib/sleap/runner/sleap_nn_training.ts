@@ -4,7 +4,7 @@ import { withFrameCache } from "./frame_cache.ts";
 import { deviceIn } from "./job_device.ts";
 import { programArgs } from "./python_entry.ts";
 import { convertedName, SURVEY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
-import { resultRefusal, resultStages } from "./result_stages.ts";
+import { resultNeeds, resultStages } from "./result_stages.ts";
 import type { RunnerJob, Stage } from "./runner.ts";
 import { type Executables, pythonCommand, type RunnerPaths } from "./runner_command.ts";
 import { isShortcutOff } from "./shortcut.ts";
@@ -12,19 +12,8 @@ import { isLegacy, type ModelRun, trainingArgs, trainingRetry } from "./sleap_nn
 import type { Training } from "./sleap_nn_job.ts";
 import { modelBatchSize, modelsOf, sharedEpochLimit } from "./sleap_nn_models.ts";
 import { predictionStages, predictionTexts } from "./sleap_nn_prediction.ts";
-import {
-  SLEAP_NN_PROGRAM,
-  sleapNnCommand,
-  trainerPythonOf,
-  trainerVersionOf,
-} from "./sleap_nn_program.ts";
-import {
-  configRefusal,
-  pinRefusal,
-  pipelineRefusal,
-  predictionRefusal,
-} from "./sleap_nn_refusal.ts";
-import { versionFault } from "./sleap_nn_version.ts";
+import { SLEAP_NN_PROGRAM, sleapNnCommand, trainerPythonOf } from "./sleap_nn_program.ts";
+import { configRefusal, pinRefusal, plainRefusal } from "./sleap_nn_refusal.ts";
 import { orderArgs } from "./stage_order.ts";
 import { trainingTitle } from "./stage_title.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
@@ -39,9 +28,6 @@ const UNSAVED_PREDICTION = "The prediction of this job starts over if its worker
 export function trainingRunnerJob(spec: Training): RunnerJob {
   const models = modelsOf(spec);
   const hasRanks = (spec.gpus ?? 1) > 1;
-  const predictingModels = spec.predict === true
-    ? models.length + (spec.prediction?.models?.length ?? 0)
-    : 0;
   return {
     inputs: trainingInputs(spec, models),
     texts: [
@@ -63,10 +49,10 @@ export function trainingRunnerJob(spec: Training): RunnerJob {
       (hasRanks && executables.lacksNccl === true ? NO_NCCL : undefined) ??
         pinRefusal(spec, executables) ??
         configRefusal(models, executables.programs[SLEAP_NN_PROGRAM.name]) ??
-        versionFault(trainerVersionOf(executables), hasRanks ? ["--gpus"] : []) ??
-        predictionRefusal(spec, executables) ??
-        pipelineRefusal(predictingModels, executables) ??
-        (spec.predict === true ? resultRefusal(spec, trainerPythonOf(executables)) : undefined),
+        plainRefusal(executables, {
+          "convert a configuration of SLEAP 1.4 or older": models.some(isLegacy),
+          ...spec.predict === true && resultNeeds(spec),
+        }),
     stages: (paths, executables) => trainingJobStages(spec, models, paths, executables),
     deviceIn,
     restartNotice: () => spec.predict === true ? UNSAVED_PREDICTION : undefined,

@@ -27,9 +27,12 @@ export function stagesOf(
   }));
 }
 
-/** Adds the worker's variables. GPUs are selected by UUID, because CUDA numbers them by speed. */
+/**
+ * Adds the worker's variables, and those of the wrapper script around the command's Python. GPUs are
+ * selected by UUID, because CUDA numbers them by speed.
+ */
 export function withWorkerVariables(
-  executables: Executables,
+  executables: Omit<Executables, "self">,
   command: RunnerCommand,
 ): RunnerCommand {
   const { gpuUuids = [], hidesGpus = false, passedVariables = [] } = executables;
@@ -43,7 +46,7 @@ export function withWorkerVariables(
     ...cores !== undefined && { [CORES_VARIABLE]: String(cores) },
     ...shortcutsOff.length > 0 && { [SHORTCUTS_OFF_VARIABLE]: shortcutsOff.join(",") },
   };
-  const { python } = Object.values(executables.programs)
+  const { python, wrapper } = Object.values(executables.programs)
     .find(({ path, python }) => [path, python].includes(command.executable)) ?? {};
   return {
     ...command,
@@ -52,6 +55,7 @@ export function withWorkerVariables(
       ...passedVariables.length > 0 && { passed: passedVariables },
       set: { ...set, ...own },
       ...python && { python },
+      ...wrapper && { wrapper },
     },
   };
 }
@@ -96,7 +100,7 @@ function planCommand(
   { self, stageRunner = self, passedVariables }: Executables,
 ): RunnerCommand {
   const environments = stages.map(({ command }) => command.environment);
-  const python = environments.find(({ python }) => python)?.python;
+  const { python, wrapper } = environments.find(({ python }) => python) ?? {};
   return {
     executable: stageRunner.executable,
     args: [...stageRunner.leading, "job-stages", ...options],
@@ -105,6 +109,7 @@ function planCommand(
       ...passedVariables && { passed: passedVariables },
       set: Object.assign({}, ...environments.map(({ set }) => set)),
       ...python && { python },
+      ...wrapper && { wrapper },
     },
   };
 }

@@ -97,9 +97,7 @@ function kindFault(
   const given = (name: string) => `${flag(name)} ${options[name]}`;
   const [usualFeatures, usualScore] = DEFAULTS[detection];
   const { scoring_method: score = usualScore } = options;
-  // Older versions take the keypoints of single points too.
-  const { features = detection === "points" && score === "oks" ? "keypoints" : usualFeatures } =
-    options;
+  const { features = usualFeatures } = options;
   if (detection !== "masks" && features === "masks") {
     return "--features masks needs the masks of a segmentation model. Remove it.";
   }
@@ -147,8 +145,7 @@ function classicFault(options: GivenOptions, flag: FlagSpelling): string | undef
   }
   const { tracking_target_instance_count: animals = max_instances } = options;
   const [needy] = enabledAmong(options, [
-    ...animals ? [] : ["post_connect_single_breaks"],
-    ...animals === undefined ? ["tracking_pre_cull_to_target"] : [],
+    ...animals ? [] : ["post_connect_single_breaks", "tracking_pre_cull_to_target"],
     ...(animals ?? max_tracks) === undefined ? ["use_kalman"] : [],
   ]);
   if (needy !== undefined) {

@@ -7,7 +7,7 @@ import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { RunnerJob } from "./runner.ts";
 import type { Executables, InstalledProgram } from "./runner_command.ts";
 import { sleapNn } from "./sleap_nn.ts";
-import { compareVersions } from "./sleap_nn_version.ts";
+import { compareVersions, isSupported } from "./sleap_nn_version.ts";
 
 type Installations = Pick<Executables, "programs" | "otherTrainers">;
 
@@ -100,10 +100,11 @@ export function trainerRemark(spec: JobSpec, executables: Installations): string
   const version = boundVersion(spec);
   const preferred = spec.run?.preferred_trainer;
   if (spec.runner !== sleapNn.name || version === undefined) return undefined;
-  if (isResuming(spec) && (preferred ?? version) !== version) {
+  if (isResuming(spec) && preferred !== undefined && preferred !== version) {
     const work = spec.run?.resumed?.has_frames ? "prediction starts over" : "training continues";
-    return `The checkpoint is from sleap-nn ${preferred}, but the ${work} with ` +
-      `${version}. To keep the version next time, run \`sleap-rtc trainer install ${preferred}\` ` +
+    const change = `The checkpoint is from sleap-nn ${preferred}, but the ${work} with ${version}.`;
+    if (!isSupported(preferred)) return change;
+    return `${change} To keep the version next time, run \`sleap-rtc trainer install ${preferred}\` ` +
       "on a worker and restart it.";
   }
   return trainersOf(executables).length > 1 ? `Using sleap-nn ${version}` : undefined;

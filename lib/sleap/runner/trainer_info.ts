@@ -18,29 +18,23 @@ export interface TrainerInfo {
 /** A list property holds at most this many. */
 const VERSIONS_MAX = 64;
 
-/**
- * Returns the properties for a worker's installations, of which the first is the default. A wrapper
- * cannot run shards, so its version gets another name.
- */
+/** Returns the properties for a worker's installations, of which the first is the default. */
 export function trainerProperties(trainers: readonly InstalledProgram[]): Properties {
   const [first, ...others] = trainers;
   if (first === undefined) return {};
-  const { version, python, isVersionReported } = first;
-  const isWrapper = python === undefined && isVersionReported === true;
-  const wrapped = isWrapper ? version : others.find((one) => one.python === undefined)?.version;
+  const { version, python } = first;
   const versions = trainers.flatMap((one) => one.version ?? []).slice(0, VERSIONS_MAX);
   const untested = untestedShortcutsToReport(first);
   return declaredProperties({
     ...(untested.length > 0 && { untested_shortcuts: untested }),
-    ...(version && !isWrapper && { sleap_nn_version: version }),
-    ...(wrapped && { wrapped_sleap_nn_version: wrapped }),
+    ...(version && { sleap_nn_version: version }),
     ...(others.length > 0 && { sleap_nn_versions: versions }),
     ...(python === undefined && { lacks_trainer_python: true }),
   });
 }
 
 /**
- * Returns the untested shortcuts that are worth a warning. There are none for a wrapper script, which
+ * Returns the untested shortcuts that are worth a warning. There are none for a plain trainer, which
  * could use no shortcut with any version.
  */
 export function untestedShortcutsToReport(trainer: InstalledProgram): Shortcut[] {
@@ -50,11 +44,10 @@ export function untestedShortcutsToReport(trainer: InstalledProgram): Shortcut[]
 
 /** Reads a worker's properties. */
 export function trainerInfoOf(metadata: Metadata): TrainerInfo {
-  const wrapped = propertyOf(metadata, "wrapped_sleap_nn_version");
-  const version = propertyOf(metadata, "sleap_nn_version") ?? wrapped;
+  const version = propertyOf(metadata, "sleap_nn_version");
   const versions = propertyOf(metadata, "sleap_nn_versions") ??
     (version === undefined ? [] : [version]);
-  const withoutPython = propertyOf(metadata, "lacks_trainer_python") ? version : wrapped;
+  const withoutPython = propertyOf(metadata, "lacks_trainer_python") ? version : undefined;
   return { version, versions, withPython: versions.filter((one) => one !== withoutPython) };
 }
 

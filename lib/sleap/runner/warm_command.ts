@@ -9,11 +9,10 @@ import { orderArgs, stageOrder } from "./stage_order.ts";
 import { lossNotice, RERUN_NOTICE, stoppedNotice } from "./stage_title.ts";
 import { trainersOf } from "./trainer_choice.ts";
 
-/** What a prediction imports, in any version. The last ones are imported only while it runs. */
+/** What a prediction imports. The last ones are imported only while it runs. */
 export const PREDICTION_MODULES = [
   "sleap_nn.cli",
   "sleap_nn.legacy_predict",
-  "sleap_nn.predict",
   "sleap_nn.inference.run",
   "sleap_nn.inference.loaders",
   "sleap_nn.training.lightning_modules",

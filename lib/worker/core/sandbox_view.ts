@@ -29,7 +29,7 @@ const PRIVATE_MOUNTS = ["/proc", "/dev"];
 
 /** Variables with colon-separated paths of programs, libraries and certificates. */
 const PATH_VARIABLES = [
-  ...["PATH", "LD_LIBRARY_PATH", "PYTHONPATH", "VIRTUAL_ENV", "CONDA_PREFIX"],
+  ...["PATH", "LD_LIBRARY_PATH", "LD_PRELOAD", "PYTHONPATH", "VIRTUAL_ENV", "CONDA_PREFIX"],
   ...["CUDA_HOME", "CUDA_PATH"],
   ...["SSL_CERT_FILE", "SSL_CERT_DIR", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"],
 ];

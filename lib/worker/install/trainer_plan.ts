@@ -4,8 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { quote } from "../../base/text.ts";
 import { formatBytes } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { LISTED_VERSIONS } from "../../sleap/config/config_keys.ts";
-import { compareVersions } from "../../sleap/runner/sleap_nn_version.ts";
+import { isSupported, OLDEST_SUPPORTED } from "../../sleap/runner/sleap_nn_version.ts";
 import {
   buildsFor,
   chooseTorchBuild,
@@ -54,12 +53,9 @@ export async function planTrainer(
   { version = TESTED_TRAINER, build: named, gpus: wanted = [] }: TrainerRequest,
   options: InventoryOptions,
 ): Promise<TrainerPlan> {
-  const [oldest = TESTED_TRAINER] = LISTED_VERSIONS;
-  if (!/^\d{1,4}\.\d{1,4}\.\d{1,4}$/.test(version) || compareVersions(version, oldest) < 0) {
+  if (!/^\d{1,4}\.\d{1,4}\.\d{1,4}$/.test(version) || !isSupported(version)) {
     throw new UsageError(
-      `Cannot install sleap-nn ${
-        quote(version)
-      }. Give a release from ${oldest} on, such as ${TESTED_TRAINER}.`,
+      `Cannot install sleap-nn ${quote(version)}. Give ${OLDEST_SUPPORTED} or a later release.`,
     );
   }
   const system = wheelSystem({ ...Deno.build, release: Deno.osRelease() });

@@ -34,7 +34,6 @@ import { inferPathMap, relocatedPaths } from "../../sleap/runner/foreign_path.ts
 import { rendersVideo } from "../../sleap/runner/prediction_export.ts";
 import { runnerCalled, runnerJobOf } from "../../sleap/runner/registry.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
-import { predictionProgramOf } from "../../sleap/runner/sleap_nn_version.ts";
 import { boundVersion, withTrainer } from "../../sleap/runner/trainer_choice.ts";
 import type { Refused } from "../core/slot/refusal.ts";
 import {
@@ -100,7 +99,7 @@ export class JobPreparation {
   readonly #inputsBytesMax: number;
   readonly #memory: MapMemory;
   readonly #videos: WorkerVideos;
-  readonly #rendering: RenderCheck;
+  readonly #rendering = new RenderCheck();
   readonly #checked = new CheckedInputs();
 
   /** @param folder The worker's folder, which holds jobs and learnt path mappings. */
@@ -114,7 +113,6 @@ export class JobPreparation {
     this.#spareableBytes = spareableBytes;
     this.#memory = new MapMemory(folder);
     this.#videos = new WorkerVideos(mounts);
-    this.#rendering = new RenderCheck(options.passedVariables);
   }
 
   /**
@@ -171,9 +169,11 @@ export class JobPreparation {
   /** Refuses a job that asks for a video with skeletons, if its trainer's Python cannot draw one. */
   async checkRendering(spec: JobSpec): Promise<Refused | undefined> {
     const name = runnerCalled(spec.runner)?.program?.name;
-    const python = name === undefined ? undefined : this.#programsFor(spec)[name]?.python;
+    const programs = this.#programsFor(spec);
+    const python = name === undefined ? undefined : programs[name]?.python;
     if (python === undefined || !rendersVideo(spec)) return undefined;
-    const refusal = this.#rendering.faultOf(python)
+    const { passedVariables = [] } = this.#installed;
+    const refusal = this.#rendering.faultOf(python, { programs, passedVariables })
       .then((reason): Refused | undefined => reason ? { code: "unsuitable", reason } : undefined);
     const reason = "The worker is still checking whether it can render videos; try again";
     return await withinOr(refusal, CHECK_MS, { code: "unsuitable", reason, isTemporary: true });
@@ -281,8 +281,6 @@ export class JobPreparation {
       await hdf5Among(videos.flatMap(({ match }) => match?.paths ?? [])),
     );
     const copies = new Map<string, string>();
-    const opensUnread =
-      predictionProgramOf(this.#programsFor(spec)["sleap-nn"]?.version) === "track";
     const names: PathPair[][] = [];
     const { origins = [] } = await folder.manifest() ?? {};
     const origin = (path: string | undefined) =>
@@ -298,7 +296,7 @@ export class JobPreparation {
         paths: match?.paths,
       }));
       const source = join(folder.inputs, labels);
-      names.push(await writeResolved({ source, target }, placed, { reader, opensUnread }));
+      names.push(await writeResolved({ source, target }, placed, reader));
       copies.set(labels, target);
     }
     await linkMountedVideos(videos, folder);

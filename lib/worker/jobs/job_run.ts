@@ -82,7 +82,7 @@ const DEVICES_MAX = 3;
 
 /**
  * Lightning logs this at SIGTERM, and then exits with code 0. The entry programs correct that code, but
- * a trainer behind a wrapper script has none.
+ * a plain trainer has none.
  */
 const SIGTERM_NOTICE = /\bReceived SIGTERM: \d+$/;
 
@@ -305,7 +305,6 @@ export class JobRun {
       if (gpus.type === "held") throw new WorkerUnfit(gpus.reason);
       const { usedMb } = gpus;
       const stages = shared?.stages ?? own;
-      for (const note of new Set(own.flatMap(({ note }) => note ?? []))) handlers.remarked(note);
       const hasPlan = stages.length > 1 || stages.some(({ retry }) => retry !== undefined);
       const stagesPath = hasPlan ? folder.writePlan(stages) : "";
       const command = stagesCommand(stages, stagesPath, executables);
@@ -408,8 +407,8 @@ export class JobRun {
   }
 
   /**
-   * Records the device, and ends a trainer that ignores its GPU. Only one that starts through a
-   * wrapper script gets that far, because the entry programs check the GPU first.
+   * Records the device, and ends a trainer that ignores its GPU. Only a plain trainer
+   * gets that far, because the entry programs check the GPU first.
    */
   #noteDevice(device: string): void {
     const isFallback = device === "cpu" && gpuCount(this.#options.executables) > 0 &&

@@ -15,9 +15,12 @@ export function jobVariables(
   own: Variables,
   platform = PLATFORM,
 ): Record<string, string> {
+  const { set = {}, unset = [] } = plan.wrapper ?? {};
   const inherited = listedVariables(plan, own, platform)
+    .filter(({ name }) => !unset.includes(variableKey(name, platform)))
     .flatMap(({ name, seen }) => seen === undefined ? [] : [[name, seen] as const]);
-  return withVariables(Object.fromEntries(inherited), plan.set, platform);
+  const wrapped = withVariables(Object.fromEntries(inherited), set, platform);
+  return withVariables(wrapped, plan.set, platform);
 }
 
 /** Tells the worker's owner how to give jobs the secrets that a trainer lacks, if there are any. */

@@ -21,8 +21,6 @@ import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";
 import { WORKER_FILES } from "../../sleap/python/worker_modules.ts";
 import { PACKAGE_NAME, PACKAGE_VARIABLE } from "../../sleap/runner/python_entry.ts";
-import { pythonCommand } from "../../sleap/runner/runner_command.ts";
-import { runPlanOf } from "./job_process.ts";
 import { pythonFault } from "./python_fault.ts";
 import type { Sandbox } from "./sandbox.ts";
 
@@ -60,7 +58,7 @@ export class PythonPackage {
   /**
    * Gets the package ready, and returns a plan whose programs can import it.
    *
-   * @param python Absent for a wrapper script or another runner, which do not use the package.
+   * @param python Absent for a plain trainer or another runner, which do not use the package.
    * @param job Names a job whose tasks share one comparison, as long as no file is added or removed.
    * @throws {Error} If the package cannot be written.
    */
@@ -71,7 +69,7 @@ export class PythonPackage {
       this.unpack();
       this.#compared = `${job} ${this.#stamp()}`;
     }
-    await this.#compile(python);
+    await this.#compile(python, plan);
     return {
       ...plan,
       environment: { ...plan.environment, [PACKAGE_VARIABLE]: this.#root },
@@ -117,14 +115,16 @@ export class PythonPackage {
   }
 
   /** Runs outside the sandbox, in which the package is read-only. Jobs also work without bytecode. */
-  #compile(python: string): Promise<void> {
+  #compile(python: string, { environment: given }: RunPlan): Promise<void> {
     const { sandbox, log } = this.#options;
     const variables = sandbox?.bytecodeVariables(python) ?? {};
     const compile = async () => {
       const script = join(this.#root, PACKAGE_NAME, "programs", "compile_package.py");
-      const plan = await runPlanOf(pythonCommand(python, [script]), this.#root, 0);
-      const environment = { ...plan.environment, ...variables };
-      const fault = await pythonFault({ ...plan, environment }, COMPILE_MS).catch(errorMessage);
+      // A Python behind a wrapper script may start only with the job's variables.
+      const environment = { ...given, ...variables };
+      const plan = { executable: python, args: [script], environment, folder: this.#root };
+      const fault = await pythonFault({ ...plan, started_at_ms: 0 }, COMPILE_MS)
+        .catch(errorMessage);
       if (fault === undefined) return;
       log.write("warning", `Cannot compile ${this.#root}, so jobs may start slower: ${fault}`);
     };

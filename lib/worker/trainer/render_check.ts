@@ -6,6 +6,8 @@ import { addMs, FAR_FUTURE, type Instant, MINUTE_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { renderCheckCommand } from "../../sleap/runner/result_stages.ts";
+import type { Executables } from "../../sleap/runner/runner_command.ts";
+import { withWorkerVariables } from "../../sleap/runner/stage_command.ts";
 import { runPlanOf } from "./job_process.ts";
 import { pythonFault } from "./python_fault.ts";
 
@@ -17,21 +19,15 @@ const DETAIL_LENGTH_MAX = 300;
 
 /** Tries each Python when a job first needs it, so that workers start no slower. */
 export class RenderCheck {
-  readonly #passedVariables: readonly string[];
   readonly #answers = new Map<string, { fault: Promise<string | undefined>; until: Instant }>();
 
-  /** @param passedVariables Further variables that jobs inherit. */
-  constructor(passedVariables: readonly string[] = []) {
-    this.#passedVariables = passedVariables;
-  }
-
-  /** Returns why `python` cannot render, if it cannot. */
-  faultOf(python: string): Promise<string | undefined> {
+  /** Returns why `python`, which is that of `executables`, cannot render, if it cannot. */
+  faultOf(python: string, executables: Omit<Executables, "self">): Promise<string | undefined> {
     const known = this.#answers.get(python);
     if (known !== undefined && systemClock.now() < known.until) return known.fault;
     const answer = {
       until: FAR_FUTURE,
-      fault: this.#tryImports(python).catch(errorMessage).then((detail) => {
+      fault: this.#tryImports(python, executables).catch(errorMessage).then((detail) => {
         if (detail === undefined) return undefined;
         answer.until = addMs(systemClock.now(), FAULT_MS);
         const remedy = /libE?GL\./.test(detail)
@@ -46,12 +42,14 @@ export class RenderCheck {
   }
 
   /** Returns the last line of the error, if there is one. */
-  async #tryImports(python: string): Promise<string | undefined> {
-    const { environment: { inherit, set }, ...command } = renderCheckCommand(python);
-    const environment = { inherit, passed: this.#passedVariables, set };
+  async #tryImports(
+    python: string,
+    executables: Omit<Executables, "self">,
+  ): Promise<string | undefined> {
+    const command = withWorkerVariables(executables, renderCheckCommand(python));
     // Python imports from its current folder, and on Windows any user may write to the root folder.
     const folder = PLATFORM.hasModes ? "/" : dirname(python);
-    const plan = await runPlanOf({ ...command, environment }, folder, 0);
+    const plan = await runPlanOf(command, folder, 0);
     return await pythonFault(plan, IMPORT_MS);
   }
 }

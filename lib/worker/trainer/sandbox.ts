@@ -13,7 +13,7 @@ import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
 import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { findExecutable } from "../../os/executable.ts";
 import { PACKAGE_VARIABLE } from "../../sleap/runner/python_entry.ts";
-import type { Executables } from "../../sleap/runner/runner_command.ts";
+import { type Executables, WRAPPER_VARIABLE } from "../../sleap/runner/runner_command.ts";
 import {
   bubblewrapArgs,
   devicesFor,
@@ -115,7 +115,9 @@ export class Sandbox {
     job?: string,
   ): Promise<RunPlan> {
     const { environment, executable, folder } = plan;
-    const started = [...new Set([executable, ...programs])];
+    const started = [
+      ...new Set([executable, ...programs, environment[WRAPPER_VARIABLE] ?? []].flat()),
+    ];
     const { commands = {}, self, paths = [] } = this.#options;
     const given = Object.values(commands)
       .flatMap(({ program, args }) => started.includes(program) ? args : [])

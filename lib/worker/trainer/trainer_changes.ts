@@ -21,8 +21,8 @@ import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Executables, InstalledProgram } from "../../sleap/runner/runner_command.ts";
 import { sleapNn } from "../../sleap/runner/sleap_nn.ts";
 import { boundVersion, trainersOf } from "../../sleap/runner/trainer_choice.ts";
-import { installedPackages } from "./trainer_version.ts";
-import { askVersion } from "./version_query.ts";
+import { launchTrainer } from "./trainer_launch.ts";
+import { installedPackages, packagesIn } from "./trainer_version.ts";
 
 /** Higher: an idle worker lists the old version for longer; lower: more reads on a shared disk. */
 const POLL_MS = 10 * SECOND_MS;
@@ -36,7 +36,7 @@ export interface TrainerChangesOptions {
   readonly log: Log;
   /** Called when an installation is found changed. */
   readonly changed: () => void;
-  /** Ends the polling, and any question to a wrapper. */
+  /** Ends the polling, and any question to a trainer. */
   readonly ended: AbortSignal;
 }
 
@@ -78,17 +78,17 @@ export class TrainerChanges {
     // The job has started before a restart, which found other versions.
     if (trainer === undefined) return changeText(version, first.version);
     await withinOr(this.#readMetadata(trainer), READ_MS, undefined);
-    if (trainer.answersVersion && !this.#changes.has(version)) {
-      const { executables: { passedVariables = [] }, ended: signal, folder } = this.#options;
-      const answer = await outlastHiccup(() =>
-        askVersion(trainer, passedVariables, { signal, spareFolder: folder })
+    if (trainer.isVersionReported && !this.#changes.has(version)) {
+      const { executables: { passedVariables: passed = [] }, ended, folder } = this.#options;
+      const { version: printed } = await outlastHiccup(() =>
+        launchTrainer(trainer.path, { passed, signal: ended, spareFolder: folder })
       );
-      if ("version" in answer) this.#compare(trainer, { ...trainer, ...answer });
+      if (printed !== undefined) this.#compare(trainer, { ...trainer, version: printed });
     }
     return this.#changes.get(version);
   }
 
-  /** Polls the metadata until the worker ends. Asking a wrapper takes too long for that. */
+  /** Polls the metadata until the worker ends. Asking a trainer takes too long for that. */
   async watch(pollMs = POLL_MS): Promise<void> {
     const { ended } = this.#options;
     while (!ended.aborted) {
@@ -98,11 +98,15 @@ export class TrainerChanges {
   }
 
   async #readMetadata(trainer: InstalledProgram): Promise<void> {
-    // The metadata beside such a wrapper belongs to another installation.
+    // The metadata of such a trainer is missing or ambiguous, or belongs to another installation.
     if (trainer.version === undefined || trainer.isVersionReported) return;
-    const read = () => installedPackages(trainer.path, sleapNn.name);
+    const { path, packageFolder } = trainer;
+    const read = () =>
+      packageFolder === undefined
+        ? installedPackages(path, sleapNn.name)
+        : packagesIn(packageFolder, sleapNn.name);
     try {
-      for (const found of await this.#turns.run(trainer.path, read)) {
+      for (const found of await this.#turns.run(packageFolder ?? path, read)) {
         this.#compare(trainer, found);
       }
     } catch (error) {

@@ -31,7 +31,8 @@ export async function pythonOf(path: string, platform = PLATFORM): Promise<strin
     return await isExecutable(python) ? python : undefined;
   }
   const script = await programHead(path);
-  if (!ENTRY_POINT.test(script)) return undefined;
+  // A site may have added its variables to an installer's script.
+  if (!ENTRY_POINT.test(script) || /\benviron\b/.test(script)) return undefined;
   const [, plain, , quoted] = NAMES_PYTHON.exec(script) ?? [];
   const python = plain ?? quoted;
   return python !== undefined && await isExecutable(python) ? python : undefined;

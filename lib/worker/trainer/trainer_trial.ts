@@ -14,7 +14,7 @@ import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
 import { CLOSED_PATH_ADVICE, errorQuote, READER_ADVICE } from "../../sleap/runner/machine_fault.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
-import { stagesCommand, stagesOf } from "../../sleap/runner/stage_command.ts";
+import { stagesCommand, stagesOf, withWorkerVariables } from "../../sleap/runner/stage_command.ts";
 import { cachesCommand } from "../../sleap/runner/warm_command.ts";
 import { runPlanOf } from "./job_process.ts";
 import { PythonPackage } from "./python_package.ts";
@@ -76,8 +76,9 @@ async function prepareCaches(options: Trial): Promise<void> {
   const { pythonPackage, sandbox, bytecodeFolder } = options;
   const python = testedPython(options);
   if (sandbox === undefined || python === undefined || bytecodeFolder === undefined) return;
+  const command = withWorkerVariables(options.executables, cachesCommand(python, bytecodeFolder));
   const running = preparations.get(bytecodeFolder) ??
-    runPlanOf(cachesCommand(python, bytecodeFolder), "/", 0)
+    runPlanOf(command, "/", 0)
       .then((plan) => pythonPackage.addTo(plan, python))
       .then((plan) => runOnce(plan, options))
       .finally(() => preparations.delete(bytecodeFolder));

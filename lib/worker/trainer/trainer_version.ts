@@ -35,20 +35,26 @@ export async function installedPackage(
 
 /** Returns all its records there (Python Packaging, "Recording installed projects"). */
 export async function installedPackages(path: string, name: string): Promise<InstalledPackage[]> {
-  const prefix = `${name.replaceAll("-", "_")}-`;
   const environment = dirname(dirname(await realpath(path)));
   const found: InstalledPackage[] = [];
   for (const folder of await libraryFolders(environment)) {
     const pythons = (await namesIn(folder)).filter((name) => /^python3\.\d+$/.test(name));
     for (const packages of [folder, ...pythons.map((name) => join(folder, name))]) {
-      for (const entry of await namesIn(join(packages, "site-packages"))) {
-        if (!entry.startsWith(prefix)) continue;
-        const version = VERSION.exec(entry.slice(prefix.length))?.[1];
-        if (version === undefined) continue;
-        const metadata = join(packages, "site-packages", entry);
-        found.push({ version, isFromSource: await isFromSource(metadata) });
-      }
+      found.push(...await packagesIn(join(packages, "site-packages"), name));
     }
+  }
+  return found;
+}
+
+/** Returns the records of the package `name` in one folder of Python's import path. */
+export async function packagesIn(folder: string, name: string): Promise<InstalledPackage[]> {
+  const prefix = `${name.replaceAll("-", "_")}-`;
+  const found: InstalledPackage[] = [];
+  for (const entry of await namesIn(folder)) {
+    if (!entry.startsWith(prefix)) continue;
+    const version = VERSION.exec(entry.slice(prefix.length))?.[1];
+    if (version === undefined) continue;
+    found.push({ version, isFromSource: await isFromSource(join(folder, entry)) });
   }
   return found;
 }

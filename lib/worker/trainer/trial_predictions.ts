@@ -100,14 +100,14 @@ export class TrialPredictions implements AsyncDisposable {
 
   /**
    * Starts a standby, and the plain prediction, which waits for its model. Returns `undefined` for a
-   * wrapper: its Python is unknown, so its jobs run without patches or shortcuts.
+   * plain trainer: its Python is unknown, so its jobs run without patches or shortcuts.
    */
   static async begin(options: Trial): Promise<TrialPredictions | undefined> {
     const { runner, executables } = options;
     const [trainer] = trainersOf(executables);
     if (trainer?.python === undefined || runner.trialPrediction === undefined) return undefined;
-    const tracked = runner.trialPrediction(trainer.version, true);
-    const untracked = runner.trialPrediction(trainer.version, false);
+    const tracked = runner.trialPrediction(true);
+    const untracked = runner.trialPrediction(false);
     if (runner.jobOf(tracked).refusal(executables) !== undefined) return undefined;
     const begun = new TrialPredictions(options, { tracked, untracked });
     if (begun.#shortcuts.includes("warm_fork")) await begun.#warm.startStandby(executables);

@@ -15,13 +15,12 @@ import { trainerProperties } from "../../../lib/sleap/runner/trainer_info.ts";
 
 const JOB = { kind: "track", runner: "sleap-nn", run_name: "run", package: "clip.mp4" };
 const SINGLE = { ...JOB, models: ["a"] };
-const TOP_DOWN = { ...JOB, models: ["a", "b"] };
 
-/** Each worker is its versions, followed by `busy` or `wrapper`. */
+/** Each worker is its versions, followed by `busy` or `plain`. */
 function room(...workers: string[]): WorkerView[] {
   return workers.map((text, index) => {
     const [versions = "", trait] = text.split(" ");
-    const installed = trait === "wrapper" ? { isVersionReported: true } : { python: "python" };
+    const installed = trait === "plain" ? {} : { python: "python" };
     const properties = trainerProperties(
       versions.split("+").map((version) => ({ path: "sleap-nn", version, ...installed })),
     );
@@ -41,16 +40,14 @@ function room(...workers: string[]): WorkerView[] {
 const freePlaces = ({ status }: WorkerView) => Number(status === "available");
 
 const choices: [workers: string[], spec: typeof SINGLE, version: string | undefined][] = [
-  [["0.3.5", "0.3.4", "0.3.4"], SINGLE, "0.3.4"],
-  [["0.3.4", "0.3.5"], SINGLE, "0.3.5"],
-  [["0.3.5", "0.3.10"], SINGLE, "0.3.10"],
-  [["0.3.5 busy", "0.3.5 busy", "0.3.3"], SINGLE, "0.3.3"],
-  [["0.3.2", "0.3.2", "0.3.5"], SINGLE, "0.3.2"],
-  [["0.3.2", "0.3.2", "0.3.5"], TOP_DOWN, "0.3.5"],
-  [["0.3.1", "0.3.1", "0.3.3"], SINGLE, "0.3.3"],
-  [["0.3.5 wrapper", "0.3.5 wrapper", "0.3.0"], SINGLE, undefined],
-  [["0.3.5+0.3.4", "0.3.4"], SINGLE, "0.3.4"],
-  [["0.3.5+0.3.4"], SINGLE, "0.3.5"],
+  [["0.3.6", "0.3.5", "0.3.5"], SINGLE, "0.3.5"],
+  [["0.3.5", "0.3.6"], SINGLE, "0.3.6"],
+  [["0.3.6", "0.3.10"], SINGLE, "0.3.10"],
+  [["0.3.6 busy", "0.3.6 busy", "0.3.5"], SINGLE, "0.3.5"],
+  [["0.3.2", "0.3.2", "0.3.6"], SINGLE, "0.3.6"],
+  [["0.3.6 plain", "0.3.6 plain", "0.3.0"], SINGLE, undefined],
+  [["0.3.6+0.3.5", "0.3.5"], SINGLE, "0.3.5"],
+  [["0.3.6+0.3.5"], SINGLE, "0.3.6"],
 ];
 for (const [workers, spec, version] of choices) {
   Deno.test(`shards of ${spec.models.length} models run on ${version} of ${workers}`, () => {
@@ -60,42 +57,38 @@ for (const [workers, spec, version] of choices) {
 
 Deno.test("parts name their version", () => {
   const part = { role: "shard", name: "shard", spec: SINGLE } as const;
-  const trainer = trainerForShards({ spec: SINGLE }, room("0.3.5", "0.3.4"), freePlaces);
+  const trainer = trainerForShards({ spec: SINGLE }, room("0.3.6", "0.3.5"), freePlaces);
   deepEqual(bindParts([part], trainer), [{
     ...part,
-    spec: { ...SINGLE, trainer_version: "0.3.5" },
+    spec: { ...SINGLE, trainer_version: "0.3.6" },
   }]);
 });
 
 Deno.test("models are bound to a version only if the workers differ", () => {
   const version = (...workers: string[]) =>
     trainerForModels({ spec: SINGLE }, room(...workers), freePlaces)?.version;
-  equal(version("0.3.5", "0.3.5 wrapper"), undefined);
-  equal(version("0.3.5+0.3.4", "0.3.5+0.3.4"), undefined);
-  equal(version("0.3.4", "0.3.5 wrapper"), "0.3.5");
-  equal(version("0.3.4", "0.3.5+0.3.4"), "0.3.4");
+  equal(version("0.3.6", "0.3.6 plain"), undefined);
+  equal(version("0.3.6+0.3.5", "0.3.6+0.3.5"), undefined);
+  equal(version("0.3.5", "0.3.6 plain"), "0.3.6");
+  equal(version("0.3.5", "0.3.6+0.3.5"), "0.3.5");
 });
 
 Deno.test("parts get the version that wrote their inputs, unless another has more free GPUs", () => {
-  const job = { spec: SINGLE, preferredTrainer: "0.3.4" };
-  equal(trainerForShards(job, room("0.3.5+0.3.4"), freePlaces)?.version, "0.3.4");
-  equal(trainerForShards(job, room("0.3.5+0.3.4", "0.3.5"), freePlaces)?.version, "0.3.5");
+  const job = { spec: SINGLE, preferredTrainer: "0.3.5" };
+  equal(trainerForShards(job, room("0.3.6+0.3.5"), freePlaces)?.version, "0.3.5");
+  equal(trainerForShards(job, room("0.3.6+0.3.5", "0.3.6"), freePlaces)?.version, "0.3.6");
 });
 
 Deno.test("workers with the preferred version come first", () => {
-  const ranked = preferredFirst(room("0.3.5", "0.3.4", "0.3.5+0.3.4"), "0.3.4");
+  const ranked = preferredFirst(room("0.3.6", "0.3.5", "0.3.6+0.3.5"), "0.3.5");
   deepEqual(ranked.map(({ peer_id }) => peer_id), ["w1", "w2", "w0"]);
 });
 
 Deno.test("a resumed run waits for its version only while a worker has it", () => {
   const kept = (workers: WorkerView[]) =>
-    keepTrainer(needsOf({ runner: "sleap-nn" }), "0.3.4", workers).workers;
-  const mixed = room("0.3.5", "0.3.5+0.3.4 busy");
+    keepTrainer(needsOf({ runner: "sleap-nn" }), "0.3.5", workers).workers;
+  const mixed = room("0.3.6", "0.3.6+0.3.5 busy");
   deepEqual(kept(mixed), ["w1"]);
   equal(kept(mixed.map((worker, at) => ({ ...worker, alive: at === 0 }))), undefined);
-  equal(kept(room("0.3.4", "0.3.4")), undefined);
-});
-
-Deno.test("a wrapper does not attract shards", () => {
-  equal(room("0.3.5 wrapper")[0]?.metadata.properties["sleap_nn_version"], undefined);
+  equal(kept(room("0.3.5", "0.3.5")), undefined);
 });

@@ -39,13 +39,9 @@ for (const [what, text] of accepted) {
   });
 }
 
-Deno.test("a full configuration of 0.3.5 needs that patch release", async () => {
+Deno.test("sleap-nn 0.3.5 accepts its own full configuration", async () => {
   const path = "../../fixtures/sleap-nn-0.3.5/centroid-initial_config.yaml";
   const text = await Deno.readTextFile(new URL(path, import.meta.url));
-  match(
-    unknownKeyFault(text, "0.3.4")?.message ?? "",
-    /^data_config\.\S+ needs sleap-nn 0\.3\.5 or newer, but the worker has 0\.3\.4; /,
-  );
   equal(unknownKeyFault(text, "0.3.5"), undefined);
 });
 

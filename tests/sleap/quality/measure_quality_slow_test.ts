@@ -25,7 +25,7 @@ const JOB: TrackingRequest = {
   package: "video.mp4",
   models: ["model"],
 };
-const TRAINER = { python: "python", version: "0.3.5" };
+const TRAINER_PYTHON = "python";
 const NO_TORCH = "\nassert 'torch' not in sys.modules";
 
 /** The flag of each video in the folder `scenes`. */
@@ -55,7 +55,7 @@ async function measure(
   const given = videos.map((name) => [join(output, `${name}.mp4`), `/laptop/${name}.mp4`]);
   await Deno.writeTextFile(names, JSON.stringify(given));
   const paths = { inputOf: (path: string) => join(output, path), output, texts: output, names };
-  const [stage] = qualityStages({ ...JOB, ...change }, paths, TRAINER);
+  const [stage] = qualityStages({ ...JOB, ...change }, paths, TRAINER_PYTHON);
   const [, program = "", ...args] = stage?.command.args ?? [];
   await sleapPython(program + NO_TORCH, ...args);
   const record = await readQualityRecord({ folder: output, files: [{ path: QUALITY_NAME }] });
@@ -240,10 +240,10 @@ Deno.test(
     }),
 );
 
-Deno.test("shards, a training's prediction and a wrapped trainer are not measured", () => {
+Deno.test("shards, a training's prediction and a plain trainer are not measured", () => {
   const count = (change: Partial<TrackingRequest>) =>
-    qualityStages({ ...JOB, ...change }, PATHS, TRAINER).length;
+    qualityStages({ ...JOB, ...change }, PATHS, TRAINER_PYTHON).length;
   const jobs = [{}, { shards: 2 }, { shards: 2, shard: 0 }, { models: ["trained/1"] }];
   deepEqual(jobs.map(count), [1, 1, 0, 0]);
-  deepEqual(qualityStages(JOB, PATHS, { version: "0.3.5" }), []);
+  deepEqual(qualityStages(JOB, PATHS, undefined), []);
 });

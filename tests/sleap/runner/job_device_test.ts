@@ -16,11 +16,10 @@ Deno.test("the device is read from sleap-nn's output", () => {
   const lines = [
     "2026-01-31 14:25:01 | Training on cuda:0 accelerator",
     "14:25:01 | Loaded inference model | type=centroid | nodes=2 | device=cpu | batch_size=4",
-    "14:25:01 | Using device: mps",
     "Shards were predicted on cuda",
     "  trainer_accelerator: cpu",
   ];
-  deepEqual(lines.map(deviceIn), ["cuda", "cpu", "mps", "cuda", undefined]);
+  deepEqual(lines.map(deviceIn), ["cuda", "cpu", "cuda", undefined]);
 });
 
 /** Stand-ins, whose hardware is in the variable MACHINE: `mps`, or the number of CUDA devices. */

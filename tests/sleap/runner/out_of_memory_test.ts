@@ -1,6 +1,6 @@
 /** Tests which errors mean too little GPU memory, and which jobs may then use a smaller batch. */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { machineFaultOf } from "../../../lib/sleap/runner/machine_fault.ts";
 import { isOutOfGpuMemory } from "../../../lib/sleap/runner/out_of_memory.ts";
@@ -81,13 +81,3 @@ for (const [what, spec, sizes, by] of jobs) {
     equal(takeoverCommand(stages, "stages.json", EXECUTABLES) !== undefined, by === "takeover");
   });
 }
-
-Deno.test("a worker behind a wrapper script says that it cannot count frames", () => {
-  const noteOf = (fields: Partial<JobSpec>) => stagesFor({ ...TRACKING, ...fields })[0]?.note;
-  match(noteOf({ frames: "80-99" }) ?? "", /^Note on frames: .* wrapper script/);
-  equal(noteOf({ frames: "0-99" }), undefined);
-  equal(noteOf({ frames: "80-99", package: "a.pkg.slp", video_index: 0 }), undefined);
-  const programs = { "sleap-nn": { path: "/env/sleap-nn", python: "/env/python" } };
-  const job = runnerJobOf({ ...TRACKING, frames: "80-99" });
-  equal(job.stages(PATHS, { ...EXECUTABLES, programs })[0]?.note, undefined);
-});

@@ -1,6 +1,6 @@
 /** Tests which workers filter existing predictions, and with which program. */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, match } from "node:assert/strict";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { EXECUTABLES, PATHS } from "./runner_scene.ts";
 
@@ -20,18 +20,16 @@ const worker = (program: { version: string; python?: string }) => ({
 });
 
 Deno.test("a job filters by itself only where sleap-nn would not", () => {
-  const filters = (job: ReturnType<typeof jobWith>, version: string) =>
-    job.stages(PATHS, worker({ version, python: "python" }))[0]?.command.args
+  const filters = (job: ReturnType<typeof jobWith>) =>
+    job.stages(PATHS, worker({ version: "0.3.5", python: "python" }))[0]?.command.args
       .join().includes(".prediction_filters import main");
   deepEqual([
-    filters(jobWith(FILTERED), "0.3.1"),
-    filters(jobWith(FILTERED), "0.2.0"),
-    filters(jobWith(FILTERED, ["model"]), "0.3.1"),
-    filters(jobWith({ filter_min_instance_score: "0" }), "0.3.1"),
-  ], [true, false, false, false]);
+    filters(jobWith(FILTERED)),
+    filters(jobWith(FILTERED, ["model"])),
+    filters(jobWith({ filter_min_instance_score: "0" })),
+  ], [true, false, false]);
 });
 
-Deno.test("a worker with a wrapper script refuses filters that it would ignore", () => {
-  match(jobWith(FILTERED).refusal(worker({ version: "0.3.5" })) ?? "", /to filter existing/);
-  equal(jobWith(FILTERED).refusal(worker({ version: "0.2.0" })), undefined);
+Deno.test("a plain trainer refuses filters that it would ignore", () => {
+  match(jobWith(FILTERED).refusal(worker({ version: "0.3.5" })) ?? "", /cannot filter existing/);
 });

@@ -23,9 +23,6 @@ const TAIL = [
   "++data_config.cache_img_path=null",
   "++data_config.use_existing_imgs=false",
   "++data_config.delete_cache_imgs_after_training=true",
-  "++data_config.preprocessing.ensure_rgb=false",
-  "++data_config.preprocessing.ensure_grayscale=false",
-  "++trainer_config.seed=42",
   "++trainer_config.zmq.controller_port=null",
   "++trainer_config.zmq.publish_port=null",
 ];
@@ -248,13 +245,8 @@ Deno.test("a training on two GPUs starts from a module that the second process c
     programs: { "sleap-nn": { path: "/env/sleap-nn", python: "/env/python", version } },
   });
   const { args } = commandOf(spec, PATHS, having("0.3.5"));
-  const job = runnerJobOf({ ...spec, config_content: SAMPLE_CONFIG });
   equal(args[1]?.includes(".sleap_rtc_rank import main"), true);
   equal(args.includes("++trainer_config.trainer_devices=2"), true);
-  equal(
-    job.refusal(having("0.0.5"))?.split(";")[0],
-    "--gpus needs sleap-nn 0.1.0 or newer, but the worker has 0.0.5",
-  );
 });
 
 Deno.test("a worker without a GPU hides those of its machine, and others leave them alone", () => {

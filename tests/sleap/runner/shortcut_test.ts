@@ -46,7 +46,7 @@ Deno.test("shortcuts: all stages and the standby learn which are off, and their 
     cores: 3,
   };
   const paths = { inputOf: (path: string) => path, output: "out", texts: "in", names: "names" };
-  for (const spec of [sleapNn.trial, sleapNn.trialPrediction?.("0.3.5", true)]) {
+  for (const spec of [sleapNn.trial, sleapNn.trialPrediction?.(true)]) {
     ok(spec !== undefined);
     const stages = stagesOf(sleapNn.jobOf(spec), paths, executables);
     for (const { command: { args, environment: { set } } } of stages) {

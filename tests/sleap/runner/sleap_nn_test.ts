@@ -53,7 +53,7 @@ const TRACK: JobSpec = {
   models: ["models/1", "models/2"],
 };
 const TRACK_HEAD = [
-  "track",
+  "predict",
   "--data_path",
   "/jobs/1/inputs/fly.slp",
   "--model_paths",
@@ -101,27 +101,6 @@ for (const [what, spec, args] of trackings) {
     deepEqual(commandOf(spec, PATHS, EXECUTABLES).args, args);
   });
 }
-
-const withVersion = (version: string) => ({
-  ...EXECUTABLES,
-  programs: { "sleap-nn": { path: "/opt/sleap/bin/sleap-nn", version } },
-});
-
-for (const [version, program] of [["0.0.5", "track"], ["0.3.0", "track"], ["0.3.5", "predict"]]) {
-  Deno.test(`predictions of sleap-nn ${version} are made by ${program}`, () => {
-    equal(commandOf(TRACK, PATHS, withVersion(version ?? "")).args[0], program);
-  });
-}
-
-Deno.test("an option that the worker's version lacks is refused with the version", () => {
-  const job = runnerJobOf({ ...TRACK, frame_filter: "predicted" });
-  match(
-    job.refusal(withVersion("0.0.5")) ?? "",
-    /only_predicted.* needs sleap-nn 0\.1\.0 or newer.* has 0\.0\.5/,
-  );
-  equal(job.refusal(withVersion("0.1.0")), undefined);
-  equal(job.refusal(EXECUTABLES), undefined);
-});
 
 const identities: [string, Record<string, unknown>, boolean][] = [
   ["no model, and no identities", { models: [] }, false],
@@ -207,7 +186,7 @@ Deno.test("results on a package made for the job get their video paths back, usi
   equal(runnerJobOf({ ...TRACK, ...wish }).refusal(executables), undefined);
   match(
     runnerJobOf({ ...TRACK, ...wish }).refusal(EXECUTABLES) ?? "",
-    /use a \.pkg\.slp/,
+    /plain command, so it cannot predict on extracted frames/,
   );
   // With `if_possible`, a worker that cannot restore the source videos still takes the job.
   const other = { ...TRACK, restore_source_videos: "if_possible" };

@@ -34,7 +34,6 @@ import {
 import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import FORKED_COMMANDS from "./forked_commands.py" with { type: "text" };
-import { versionFault } from "../../../lib/sleap/runner/sleap_nn_version.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "../../suites/system/harness/animals.py");
@@ -89,13 +88,9 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
     await generatedModel(at("poses"), poses);
     await generatedModel(at("classes"), { ...poses, has_classes: true });
 
-    // The upgrade task also runs this test on releases that lack some of the options.
-    const installed = (await forks.run(VERSION)).trim();
-    const hasOptions = (options: TrackerSettings) =>
-      versionFault(installed, trackingOptionArgs(options)) === undefined;
-    const cases = CASES.filter(({ options }) => hasOptions(options));
+    const version = (await forks.run(VERSION)).trim();
 
-    const stagesOf = (spec: JobSpec, name: string, version = installed) =>
+    const stagesOf = (spec: JobSpec, name: string) =>
       runnerJobOf(spec).stages(
         { inputOf: at, output: at(name), texts: folder, names: at("names.json") },
         {
@@ -103,13 +98,13 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
           self: { executable: "", leading: [] },
         },
       );
-    const runJob = async (spec: JobSpec, name: string, version?: string) => {
+    const runJob = async (spec: JobSpec, name: string) => {
       await removeTree(at(name));
       await Deno.mkdir(at(name), { recursive: true });
       for (const { name, text } of runnerJobOf(spec).texts) {
         await Deno.writeTextFile(at(name), text);
       }
-      const [stage] = stagesOf(spec, name, version);
+      const [stage] = stagesOf(spec, name);
       return await forks.run(...stage?.command.args.slice(1) ?? []);
     };
 
@@ -126,7 +121,7 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
       return dropped;
     };
 
-    for (const { options: given, isWhole = false, model = "poses", shards } of cases) {
+    for (const { options: given, isWhole = false, model = "poses", shards } of CASES) {
       await test.step(`${model} ${JSON.stringify(given)}`, async () => {
         const options = { tracking: true, ...given } as const;
         const spec = {
@@ -179,19 +174,15 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
       await runJob(predicting, "untracked");
       const existing = { ...job, package: "untracked/predictions.slp", models: [] };
       const two = { tracking: true, max_tracks: 2 };
-      const ways: (readonly [JobSpec, version?: string])[] = [
-        [{ ...predicting, options: two }],
-        [{ ...existing, options: two }],
-        [{ ...existing, options: { tracking: true, tracking_clean_instance_count: 2 } }],
-        // That version has only `sleap-nn track`, which later ones still offer.
-        [{ ...existing, options: two }, "0.2.0"],
+      const ways: JobSpec[] = [
+        { ...predicting, options: two },
+        { ...existing, options: two },
+        { ...existing, options: { tracking: true, tracking_clean_instance_count: 2 } },
+        { ...existing, options: { ...two, tracker: "bytetrack" } },
       ];
-      if (hasOptions({ tracker: "bytetrack" })) {
-        ways.push([{ ...existing, options: { ...two, tracker: "bytetrack" } }]);
-      }
-      for (const [spec, version] of ways) {
-        await runJob(spec, "job", version);
-        equal(await checkDropped(spec, 60), 20, JSON.stringify([spec, version]));
+      for (const spec of ways) {
+        await runJob(spec, "job");
+        equal(await checkDropped(spec, 60), 20, JSON.stringify(spec));
       }
     });
   }));

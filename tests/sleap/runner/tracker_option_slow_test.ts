@@ -9,7 +9,6 @@ import {
   detectionFault,
   trackerFault,
 } from "../../../lib/sleap/runner/tracker_fault.ts";
-import { trackerVersionFault } from "../../../lib/sleap/runner/tracker_version_fault.ts";
 import {
   type TrackerSettings,
   TRACKING_OPTIONS,
@@ -85,14 +84,10 @@ test("exactly the tracker options that fail are refused", async () => {
     { options: { tracker: "sort", use_kalman: true } },
   ];
   const results = await digests(cases);
-  const version = await sleapPython(
-    "from importlib.metadata import version as v; print(v('sleap-nn'))",
-  );
   const wrong = cases.filter(({ options: given, parts = BODY_PARTS }, index) => {
     const options = { tracking: true, ...given };
     const refusal = trackerFault(options) ?? appearanceOption(options) ??
-      detectionFault(options, [parts === 1 ? "points" : "poses"]) ??
-      trackerVersionFault(version, options, parts);
+      detectionFault(options, [parts === 1 ? "points" : "poses"]);
     return (refusal !== undefined) !== (results[index] === null);
   });
   deepEqual(wrong, []);
@@ -169,26 +164,6 @@ test("no filter removes a label", async () => {
   deepEqual(counts.split("\n"), ["2 1", "2 1", "2 0", "2 0", "2 0", "2 0"]);
 });
 
-/** The argument is a folder. One correction overlaps a prediction with a higher score. */
-const TRACK_CORRECTION = `
-import contextlib, os, sys, numpy as np, sleap_io as sio
-from sleap_rtc_worker.programs.prediction_entry import predict_here
-os.chdir(sys.argv[1])
-sio.save_video(np.zeros((2, 32, 32, 3), np.uint8), "a.mp4")
-points, skeleton = np.array([[0.0, 0], [9, 9]]), sio.Skeleton(["a", "b"])
-poses = [sio.PredictedInstance.from_numpy(points, skeleton, np.ones(2), 7)]
-poses.append(sio.Instance.from_numpy(points, skeleton))
-sio.Labels([sio.LabeledFrame(sio.load_video("a.mp4"), 0, poses)]).save("a.slp")
-with contextlib.suppress(SystemExit):
-    predict_here("track --data_path a.slp -o b.slp --tracking --filter_overlapping".split())
-print(len(sio.load_slp("b.slp")[0].user_instances))
-`;
-
-test("the older track command keeps a label too", async () => {
-  const printed = await withFolder((folder) => sleapPython(TRACK_CORRECTION, folder));
-  equal(printed.split("\n").at(-1), "1");
-});
-
 /** Arguments: a folder and command lines. Three animals are labelled in frames 0 and 2 of four. */
 const TRACK_LABELS = `
 import contextlib, os, sys, numpy as np, sleap_io as sio
@@ -226,7 +201,7 @@ test("no tracker option removes or repeats a label", async () => {
     "--use_flow --frames 0-2",
   ];
   const lines = [
-    ...sampled(classic.flatMap((options) => [`predict ${options}`, `track ${options}`]), 3),
+    ...sampled(classic.map((options) => `predict ${options}`), 2),
     "predict --tracker bytetrack --max_tracks 1",
     "predict --link_tracklets --max_tracks 1",
     "predict --video_index 0 --max_tracks 1",

@@ -22,8 +22,8 @@ import { EXECUTABLES, PATHS } from "./runner_scene.ts";
 
 const JOB = { runner: "sleap-nn", run_name: "run", package: "clip.mp4" };
 const TRACK = { ...JOB, kind: "track", models: ["a"] };
-const TOP_DOWN = { ...TRACK, models: ["a", "b"] };
-const TRAIN = { ...JOB, kind: "train", config_content: FULL_CONFIG };
+/** Only a release whose keys are not listed accepts it. */
+const TRAIN = { ...JOB, kind: "train", config_content: `${FULL_CONFIG}new_key: 1\n` };
 
 const installation = (version: string) => ({
   path: `/${version}/sleap-nn`,
@@ -44,17 +44,20 @@ const preferring = (spec: JobSpec, preferred_trainer: string) =>
   withRun(spec, { preferred_trainer });
 
 const choices: [what: string, spec: JobSpec, has: string, chosen?: string, broken?: string][] = [
-  ["the newest", withRun(TRACK), "0.3.4 0.3.10 0.3.5", "0.3.10"],
-  ["the writer", preferring(TRACK, "0.3.4"), "0.3.4 0.3.5", "0.3.4"],
-  ["the newest without the writer", preferring(TRACK, "0.3.3"), "0.3.4 0.3.5", "0.3.5"],
-  ["one that knows every key", preferring(TRAIN, "0.3.4"), "0.3.4 0.3.5", "0.3.5"],
-  ["one without a known bug", preferring(TOP_DOWN, "0.3.2"), "0.3.2 0.3.1", "0.3.1"],
-  ["the pinned one", withRun({ ...TRACK, trainer_version: "0.3.4" }), "0.3.4 0.3.5", "0.3.4"],
-  ["one that works", preferring(TRACK, "0.3.5"), "0.3.4 0.3.5", "0.3.4", "0.3.5"],
-  ["a broken one, to explain the refusal", withRun(TRAIN), "0.3.4 0.3.5", "0.3.5", "0.3.5"],
-  ["none if all refuse", withRun(TRAIN, { chosen_trainer: "0.3.4" }), "0.3.3 0.3.4"],
-  ["its own, not an earlier run's", withRun(TRACK, { chosen_trainer: "0.3.4" }), "0.3.5", "0.3.5"],
-  ["one for a client of an earlier release", TOP_DOWN, "0.3.2 0.3.1", "0.3.1"],
+  ["the newest", withRun(TRACK), "0.3.5 0.3.10 0.3.6", "0.3.10"],
+  ["the writer", preferring(TRACK, "0.3.5"), "0.3.5 0.3.6", "0.3.5"],
+  ["the newest without the writer", preferring(TRACK, "0.3.7"), "0.3.5 0.3.6", "0.3.6"],
+  ["one that knows every key", preferring(TRAIN, "0.3.5"), "0.3.5 0.3.6", "0.3.6"],
+  ["the pinned one", withRun({ ...TRACK, trainer_version: "0.3.5" }), "0.3.5 0.3.6", "0.3.5"],
+  ["one that works", preferring(TRACK, "0.3.6"), "0.3.5 0.3.6", "0.3.5", "0.3.6"],
+  ["a broken one, to explain the refusal", withRun(TRAIN), "0.3.5 0.3.6", "0.3.6", "0.3.6"],
+  [
+    "none if all refuse",
+    withRun({ ...TRAIN, config_content: "[" }, { chosen_trainer: "0.3.5" }),
+    "0.3.5 0.3.6",
+  ],
+  ["its own, not an earlier run's", withRun(TRACK, { chosen_trainer: "0.3.5" }), "0.3.6", "0.3.6"],
+  ["one for a client of an earlier release", TRACK, "0.3.5 0.3.6", "0.3.6"],
 ];
 for (const [what, spec, has, chosen, broken] of choices) {
   Deno.test(`a worker chooses ${what}`, () => {
@@ -66,28 +69,31 @@ for (const [what, spec, has, chosen, broken] of choices) {
 }
 
 Deno.test("a job's stages and warm process use its version's Python", () => {
-  const all = { ...EXECUTABLES, ...installed("0.3.4 0.3.5") };
-  const stages = sleapNn.jobOf(TRACK).stages(PATHS, withTrainer(all, "0.3.4"));
-  equal(stages[0]?.command.executable, "/0.3.4/python");
-  equal(serverCommand(stages, all, "/warm")?.executable, "/0.3.4/python");
+  const all = { ...EXECUTABLES, ...installed("0.3.5 0.3.6") };
+  const stages = sleapNn.jobOf(TRACK).stages(PATHS, withTrainer(all, "0.3.5"));
+  equal(stages[0]?.command.executable, "/0.3.5/python");
+  equal(serverCommand(stages, all, "/warm")?.executable, "/0.3.5/python");
 });
 
 Deno.test("a refusal gives the command for the operator", () => {
   const refusal = (spec: JobSpec, has: string) =>
     trainerRefusal(sleapNn.jobOf(spec), spec, installed(has)) ?? "";
-  match(refusal(TRAIN, "0.3.3 0.3.4"), /has 0\.3\.4; run `sleap-rtc trainer install 0\.3\.5`/);
   match(
-    refusal({ ...TRACK, trainer_version: "0.3.3" }, "0.3.4 0.3.5"),
-    /has 0\.3\.5, 0\.3\.4; run `sleap-rtc trainer install 0\.3\.3` on that worker and restart/,
+    refusal({ ...TRACK, trainer_version: "0.2.0" }, "0.3.6"),
+    /; submit it again for 0\.3\.5 or/,
   );
   match(
-    refusal({ ...TRAIN, trainer_version: "0.3.4" }, "0.3.4 0.3.5"),
-    /^With --trainer-version 0\.3\.4: .* needs sleap-nn 0\.3\.5/,
+    refusal({ ...TRACK, trainer_version: "0.3.7" }, "0.3.5 0.3.6"),
+    /has 0\.3\.6, 0\.3\.5; run `sleap-rtc trainer install 0\.3\.7` on that worker and restart/,
+  );
+  match(
+    refusal({ ...TRAIN, trainer_version: "0.3.5" }, "0.3.5 0.3.6"),
+    /^With --trainer-version 0\.3\.5: .* has no key "new_key"/,
   );
 });
 
 Deno.test("a job can name only a version, never a package", () => {
-  for (const trainer_version of ["sleap-nn==0.3.5", "0.3.5 --index x", "../0.3.5", "0.3.5;id"]) {
+  for (const trainer_version of ["sleap-nn==0.3.6", "0.3.6 --index x", "../0.3.6", "0.3.6;id"]) {
     match(sleapNn.faultOf({ ...TRACK, trainer_version }) ?? "", /Must be a version/);
   }
 });
@@ -95,23 +101,26 @@ Deno.test("a job can name only a version, never a package", () => {
 Deno.test("a job's log names its version if there was a choice, or if a checkpoint's is missing", () => {
   const remark = (spec: JobSpec, has: string) =>
     trainerRemark(bindTrainer(spec, installed(has), () => false), installed(has));
-  equal(remark(preferring(TRAIN, "0.3.4"), "0.3.5"), undefined);
-  equal(remark(withRun(TRAIN), "0.3.4 0.3.5"), "Using sleap-nn 0.3.5");
+  equal(remark(preferring(TRAIN, "0.3.5"), "0.3.6"), undefined);
+  equal(remark(withRun(TRAIN), "0.3.5 0.3.6"), "Using sleap-nn 0.3.6");
   match(
-    remark(preferring({ ...TRAIN, resume_ckpt: "a.ckpt" }, "0.3.4"), "0.3.5") ?? "",
-    /from sleap-nn 0\.3\.4, but .* continues with 0\.3\.5\. .*trainer install 0\.3\.4/,
+    remark(preferring({ ...TRAIN, resume_ckpt: "a.ckpt" }, "0.3.5"), "0.3.6") ?? "",
+    /from sleap-nn 0\.3\.5, but .* continues with 0\.3\.6\. .*trainer install 0\.3\.5/,
+  );
+  match(
+    remark(preferring({ ...TRAIN, resume_ckpt: "a.ckpt" }, "0.2.0"), "0.3.6") ?? "",
+    /from sleap-nn 0\.2\.0, but the training continues with 0\.3\.6\.$/,
   );
 });
 
 Deno.test("earlier releases see only the newest version", () => {
-  const wrapper = { path: "/site/sleap-nn", version: "0.3.3", isVersionReported: true };
-  const all = [wrapper, { path: "/unknown" }, ...["0.3.4", "0.3.5"].map(installation)];
+  const all = [{ path: "/unknown" }, ...["0.3.5", "0.3.6"].map(installation)];
   const properties = trainerProperties(trainersOf(rankInstallations(all)));
-  equal(properties["sleap_nn_version"], "0.3.5");
+  equal(properties["sleap_nn_version"], "0.3.6");
   deepEqual(trainerInfoOf({ tags: [], properties }), {
-    version: "0.3.5",
-    versions: ["0.3.5", "0.3.4", "0.3.3"],
-    withPython: ["0.3.5", "0.3.4"],
+    version: "0.3.6",
+    versions: ["0.3.6", "0.3.5"],
+    withPython: ["0.3.6", "0.3.5"],
   });
   deepEqual(trainerProperties([installation("0.3.5")]), { sleap_nn_version: "0.3.5" });
 });

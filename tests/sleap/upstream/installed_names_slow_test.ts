@@ -13,5 +13,5 @@ Deno.test("inventory: the installed packages have every name", {
   const sources = await readUpstreamSources(Deno.env.get("SLEAP_PYTHON") ?? "");
   deepEqual(sourceChanges(sources, sources), []);
   const unchecked = Object.keys(FEATURES).filter((name) => !(name in sources.features));
-  deepEqual(unchecked, ["unreadable_video", "kept_labels_of_old_track"]);
+  deepEqual(unchecked, []);
 });

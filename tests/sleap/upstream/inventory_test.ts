@@ -28,7 +28,7 @@ const PLANTED = {
   "from sleap_nn.cli import _first": `${PRIVATE}_first`,
   "self._layer._second()": `${PRIVATE}_second`,
   "getattr(layer, '_third')": `${PRIVATE}_third`,
-  "intercept('sleap_io:load_slp')": "sleap_io:load_slp: declarations 1, patches 2",
+  "intercept('sleap_io:Video.open')": "sleap_io:Video.open: declarations 1, patches 2",
   "patch('torch:save', str)": "torch:save: declarations 0, patches 1",
 };
 
@@ -68,7 +68,7 @@ Deno.test("inventory: a missing name turns its shortcut off", options, async () 
 });
 
 Deno.test(
-  "inventory: a missing name skips its hook, with a notice if it should exist",
+  "inventory: a missing name skips its hook, with a notice",
   options,
   async () => {
     const code = "assert not fits('tracking_hook')";
@@ -76,14 +76,12 @@ Deno.test(
       patchNoticeIn(await runWith("0.10.0", code)) ?? "",
       /apply_tracking, so tracking shows no progress, dropped detections/,
     );
-    equal(await runWith("0.3.0", code), "");
   },
 );
 
 Deno.test("inventory: a missing name fails the job that needs its fix", options, async () => {
-  const code = "from sleap_rtc_worker.fixes.kept_labels import keep_in_track; keep_in_track('')";
+  const code = "from sleap_rtc_worker.fixes.kept_labels import keep_labels; keep_labels('')";
   await rejects(runWith("0.3.6", code), /labels that get no track .*`sleap-rtc trainer install`/);
-  equal(await runWith("0.3.6", "assert not must_fit('unreadable_video')"), "");
 });
 
 Deno.test(

@@ -35,16 +35,16 @@ Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
 }, (test) =>
   onStage("auto", async (stage) => {
     const path = (name: string) => join(stage.folder, name);
-    const old = await installPacedSleapNn(path("old"), PYTHON, "0.3.2");
+    const lone = await installPacedSleapNn(path("lone"), PYTHON, "0.3.6");
     const managed = async (version: string) => {
       const program = await installPacedSleapNn(path("home/trainers"), PYTHON, version, version);
       await markManaged(path(`home/trainers/${version}`), version);
       return program;
     };
-    const [current] = await Promise.all([managed("0.3.5"), managed("0.3.4")]);
+    const [current] = await Promise.all([managed("0.3.7"), managed("0.3.5")]);
     // The first worker has the largest GPU, so jobs prefer it.
     const workers = await stage.workers(
-      Object.entries({ a: ["--sleap-nn", old], b: ["--sleap-nn", current], c: [] }).map((
+      Object.entries({ a: ["--sleap-nn", lone], b: ["--sleap-nn", current], c: [] }).map((
         [name, named],
       ) => ({
         name,
@@ -72,7 +72,7 @@ Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
     };
     const tasksOf = async (jobId: unknown) =>
       rowsSchema.parse((await run(0, "jobs", String(jobId))).at(-1)?.["jobs"]);
-    const assertAvoidedOld = async (lines: readonly object[], tasks: number) => {
+    const assertAvoidedLone = async (lines: readonly object[], tasks: number) => {
       const rows = await tasksOf(/job-[a-z2-7]{12}/.exec(JSON.stringify(lines))?.[0]);
       assert.equal(rows.length, tasks);
       for (const { worker } of rows) assert.match(worker ?? "", /^[bc]/);
@@ -80,26 +80,21 @@ Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
 
     await test.step("a misspelt key in the second model of a pair is refused", async () => {
       const pair = [...await config("centroid"), ...await config("centered_instance", "  sead: 1")];
+      pair.push("--trainer-version", "0.3.5");
       await refused(/centered_instance.*line 9.*did you mean seed\?/, "train", labels, ...pair);
     });
     await test.step("the models of a pair train on one version", async () => {
       const pair = [...await config("centroid"), ...await config("centered_instance")];
-      await assertAvoidedOld(await run(0, "train", labels, ...pair, "--output", path("pair")), 2);
+      await assertAvoidedLone(await run(0, "train", labels, ...pair, "--output", path("pair")), 2);
     });
     const models = ["--model", path("pair")];
-    await test.step("top-down predictions avoid 0.3.2", async () => {
-      const job = ["track", path("clip1.mp4"), ...models];
-      await refused(/sleap-nn 0\.3\.2 loses or misplaces animals/, ...job, "--worker", "a");
-      const batch = await run(0, ...job, path("clip2.mp4"), "--output", path("batch"));
-      await assertAvoidedOld(batch, 2);
-    });
     await test.step("a pinned batch and pinned shards use that installation", async () => {
       // A task or warm process of the worker's default version would never finish.
       using _held = holdPaced(current);
-      const job = ["track", path("clip1.mp4"), ...models, "--trainer-version", "0.3.4"];
+      const job = ["track", path("clip1.mp4"), ...models, "--trainer-version", "0.3.5"];
       await run(0, ...job, path("clip2.mp4"), "--output", path("pinned-batch"));
       await run(0, ...job, "--shards", "2", "--output", path("pinned-shards"));
-      assert.equal(await recordedVersion(path("pinned-shards")), "0.3.4");
+      assert.equal(await recordedVersion(path("pinned-shards")), "0.3.5");
     });
     await test.step("shards stay on one version after a failover", async () => {
       await Deno.mkdir(path("model"));
@@ -127,7 +122,7 @@ Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
       killMachine(stage, workers[2]);
       held[Symbol.dispose]();
       await endsWith(track, 0, HANG_MS);
-      await assertAvoidedOld(track.lines, 4);
+      await assertAvoidedLone(track.lines, 4);
     });
   }));
 
@@ -144,14 +139,14 @@ Deno.test("e2e: a training gets the version that wrote its inputs, and keeps it"
 }, (test) =>
   onStage("auto", async (stage) => {
     const path = (name: string) => join(stage.folder, name);
-    for (const version of ["0.3.4", "0.3.5"]) {
+    for (const version of ["0.3.5", "0.3.6"]) {
       await installSlowTrainer(path(`home/trainers/${version}`), version);
       await markManaged(path(`home/trainers/${version}`), version);
     }
     // Without a preference, a job would go to the first, which has the largest GPU.
     const [, old] = await stage.workers([
-      { name: "new", trainer: [...await installSlowTrainer(path("new"), "0.3.5"), "--untried"] },
-      { name: "old", trainer: [...await installSlowTrainer(path("old"), "0.3.4"), "--untried"] },
+      { name: "new", trainer: [...await installSlowTrainer(path("new"), "0.3.6"), "--untried"] },
+      { name: "old", trainer: [...await installSlowTrainer(path("old"), "0.3.5"), "--untried"] },
       { name: "both", trainer: ["--runner", "sleap-nn", "--untried"] },
     ]);
     assert.ok(old !== undefined);
@@ -161,7 +156,7 @@ Deno.test("e2e: a training gets the version that wrote its inputs, and keeps it"
     await Deno.mkdir(path("model"));
     await Deno.writeTextFile(path("model/best.ckpt"), "weights");
     const written = path("model/training_config.yaml");
-    await Deno.writeTextFile(written, `${config}sleap_nn_version: 0.3.4\n`);
+    await Deno.writeTextFile(written, `${config}sleap_nn_version: 0.3.5\n`);
     const train = (output: string, ...args: string[]) =>
       onLaptop(stage, "train", labels, "--output", path(output), ...args);
     const assertUsed = async (version: string, output: string) => {
@@ -170,18 +165,18 @@ Deno.test("e2e: a training gets the version that wrote its inputs, and keeps it"
     };
 
     await test.step("a version that no worker has is refused with the command", async () => {
-      const pinned = train("none", "--config", written, "--trainer-version", "0.0.9");
+      const pinned = train("none", "--config", written, "--trainer-version", "0.9.0");
       const { stdout } = await endsWith(pinned, 6, HANG_MS);
-      assert.match(stdout, /run `sleap-rtc trainer install 0\.0\.9` on that worker/);
+      assert.match(stdout, /run `sleap-rtc trainer install 0\.9\.0` on that worker/);
     });
     await test.step("a worker with both takes the configuration's version", async () => {
       await endsWith(train("first", "--config", written, "--worker", "both"), 0, HANG_MS);
-      await assertUsed("0.3.4", "first");
+      await assertUsed("0.3.5", "first");
     });
     await test.step("--resume takes the checkpoint's version", async () => {
       const args = ["--resume", path("model"), "--config", path("plain.yaml")];
       await endsWith(train("resumed", ...args), 0, HANG_MS);
-      await assertUsed("0.3.4", "resumed");
+      await assertUsed("0.3.5", "resumed");
     });
     await test.step("a failover keeps the version of the lost run", async () => {
       await holdTrainings({ folder: path("old/bin") });
@@ -197,7 +192,7 @@ Deno.test("e2e: a training gets the version that wrote its inputs, and keeps it"
       await caughtUp(copyFolder(stage, jobId, backup));
       killMachine(stage, old);
       assert.equal((await cameHome(moving)).resumed.epochs, 10);
-      await assertUsed("0.3.4", "moved");
+      await assertUsed("0.3.5", "moved");
     });
   }));
 
@@ -209,10 +204,10 @@ fullSizeTest({
     const path = (name: string) => join(stage.folder, name);
     const metadata = (name: string, version: string) =>
       path(`${name}/lib/site-packages/sleap_nn-${version}.dist-info`);
-    const upgrade = (name: string) => Deno.rename(metadata(name, "0.3.4"), metadata(name, "0.3.5"));
+    const upgrade = (name: string) => Deno.rename(metadata(name, "0.3.5"), metadata(name, "0.3.6"));
     await stage.workers(
       await Promise.all(["busy", "idle", "spare"].map(async (name) => (
-        { name, trainer: [...await installSlowTrainer(path(name), "0.3.4"), "--untried"] }
+        { name, trainer: [...await installSlowTrainer(path(name), "0.3.5"), "--untried"] }
       ))),
     );
     const job = [await stage.package(), ...await slowTraining(stage, 1)];
@@ -227,12 +222,12 @@ fullSizeTest({
       await release();
       // A job that names its worker is not repeated.
       const { stdout } = await endsWith(running, 1, HANG_MS);
-      assert.match(stdout, /was lost: .* changed from 0\.3\.4 to 0\.3\.5\. Submit the job again/);
+      assert.match(stdout, /was lost: .* changed from 0\.3\.5 to 0\.3\.6\. Submit the job again/);
       assert.equal(await readProvenance(path("during/provenance.json")), undefined);
     });
     await test.step("a job right after the change runs elsewhere", async () => {
       await upgrade("idle");
-      await endsWith(train("after", "--trainer-version", "0.3.4"), 0, HANG_MS);
+      await endsWith(train("after", "--trainer-version", "0.3.5"), 0, HANG_MS);
       const { worker } = await readProvenance(path("after/provenance.json")) ?? {};
       assert.match(worker?.id ?? "", /^spare/);
     });
@@ -242,7 +237,7 @@ fullSizeTest({
         const { stdout } = await endsWith(onLaptop(stage, "discover"), 0, HANG_MS);
         return stdout.match(/"needs_restart":true/g)?.length === 3 || undefined;
       }, HANG_MS);
-      const { stdout } = await endsWith(train("none", "--trainer-version", "0.3.4"), 6, HANG_MS);
+      const { stdout } = await endsWith(train("none", "--trainer-version", "0.3.5"), 6, HANG_MS);
       assert.match(stdout, /Restart the worker/);
     });
   }));

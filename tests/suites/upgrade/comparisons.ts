@@ -59,7 +59,6 @@ export function upgradeAdvice(
   const trainer = installed["sleap-nn"] ?? "";
   if (!LISTED_VERSIONS.includes(trainer)) {
     lines.push(`Add its configuration keys: python3 scripts/sleap_nn_keys.py ${trainer}`);
-    lines.push("List its new options and heads in lib/sleap/runner/sleap_nn_version.ts.");
   }
   return [...lines, "To make it the tested release, see docs/dev/sleap_nn.md."];
 }

@@ -93,7 +93,8 @@ export class WindowsLab {
 
   #start(command: readonly string[], cwd: string): Program {
     const { SLEAP_RTC_HOME: _linuxHome, ...variables } = this.lab.environment;
-    const [bin, ...args] = [...this.#prefix.launcher(variables), ...command];
+    const launcher = this.#prefix.launcher({ ...variables, SLEAP_RTC_PLAIN_TRAINER: "1" });
+    const [bin, ...args] = [...launcher, ...command];
     const program = new Program({ bin, args, env: {}, cwd: this.path(cwd) });
     this.#programs.push(program);
     return program;

@@ -40,7 +40,6 @@ const OF_TORCH = /^(torch|torchvision|triton|cuda-.*|nvidia-.*) /;
 interface Target {
   readonly system: WheelSystem;
   readonly torch: string;
-  readonly version?: string;
   readonly macos?: number;
 }
 
@@ -55,9 +54,9 @@ function torchesOf(system: WheelSystem): string[] {
 
 /** Returns the untested versions, or uv's error. */
 function resolve(target: Target): Promise<string[] | string> {
-  const { system, torch, version = TESTED_TRAINER, macos = OLDEST_MACOS.version } = target;
+  const { system, torch, macos = OLDEST_MACOS.version } = target;
   return withFolder(async (cwd) => {
-    const resolution = await prepareResolution(cwd, [`sleap-nn[torch]==${version}`, torch]);
+    const resolution = await prepareResolution(cwd, [`sleap-nn[torch]==${TESTED_TRAINER}`, torch]);
     const options = ["--python-version", TESTED_PYTHON, "--python-platform", PLATFORMS[system]];
     const { success, stderr } = await new Deno.Command("uv", {
       args: resolveArguments(resolution, [...options, "--no-python-downloads"]),
@@ -85,15 +84,6 @@ Deno.test("the trainer's packages have wheels", { ignore: lacks("uv") }, async (
     }
   }
   const [torch = ""] = torchesOf("darwin-aarch64");
-  await test.step("an older sleap-nn changes only what it needs to", async () => {
-    const untested = await resolve({ system: "darwin-aarch64", torch, version: "0.2.0" });
-    ok(Array.isArray(untested), String(untested));
-    deepEqual(namesOf(untested), [
-      ...WITHOUT_WHEEL["darwin-aarch64"] ?? [],
-      "sleap-io",
-      "sleap-nn",
-    ]);
-  });
   await test.step("the macOS that is refused has no PyTorch", async () => {
     const error = await resolve({
       system: "darwin-aarch64",

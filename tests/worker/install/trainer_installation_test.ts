@@ -72,16 +72,16 @@ function test(
 }
 
 test("versions are listed newest first, and a working one is kept", async (on) => {
-  const { trainer, outcome } = await on.install({ version: "0.3.4" });
+  const { trainer, outcome } = await on.install({ version: "0.3.6" });
   equal(outcome, "installed");
-  match(on.lines.join("\n"), /Installing sleap-nn 0.3.4 .*\n +Downloading torch.*\n.*self-test/);
+  match(on.lines.join("\n"), /Installing sleap-nn 0.3.6 .*\n +Downloading torch.*\n.*self-test/);
   match(on.calls(), /compile .* cpu .*\npip install .*--torch-backend cpu --requirements .*txt\n/);
   const asked = readFileSync(join(trainer.folder, "requirements.in"), "utf8");
-  match(asked, /^sleap-nn\[torch\]==0.3.4\ntorch==2.16.0\n/);
+  match(asked, /^sleap-nn\[torch\]==0.3.6\ntorch==2.16.0\n/);
   await on.install({ version: "0.3.10" });
-  deepEqual((await managedTrainers(on.env)).map(({ version }) => version), ["0.3.10", "0.3.4"]);
+  deepEqual((await managedTrainers(on.env)).map(({ version }) => version), ["0.3.10", "0.3.6"]);
   const calls = on.calls();
-  deepEqual(await on.install({ version: "0.3.4" }), { trainer, outcome: "kept" });
+  deepEqual(await on.install({ version: "0.3.6" }), { trainer, outcome: "kept" });
   equal(on.calls(), calls);
 });
 
@@ -186,7 +186,7 @@ test("versions other than the tested ones are announced", async ({ install, line
 
 test("one that pip has changed to another version is replaced", async ({ install }) => {
   const { trainer } = await install();
-  await Deno.mkdir(join(trainer.folder, "lib/python3.13/site-packages/sleap_nn-0.3.4.dist-info"));
+  await Deno.mkdir(join(trainer.folder, "lib/python3.13/site-packages/sleap_nn-0.3.6.dist-info"));
   equal((await install()).outcome, "replaced");
 });
 
@@ -228,7 +228,7 @@ test("two workers that start together install once", async ({ install }) => {
 
 test("removing one that is in use needs force", async (on) => {
   const { trainer } = await on.install();
-  const { trainer: unused } = await on.install({ version: "0.3.4" });
+  const { trainer: unused } = await on.install({ version: "0.3.6" });
   using _worker = await on.hold(trainer.program);
   using store = await on.store();
   await store.remove(unused, false);

@@ -32,7 +32,7 @@ const cases: [what: string, smi: string, TrainerRequest, wanted: RegExp, visible
   ["a broken driver and the CPU", BROKEN, { build: "cpu" }, /cpu build .* undefined$/],
   ["another system's build", MIXED, { build: "mps" }, /^PyTorch has no mps build/],
   ["a version that is a package", MIXED, { version: "0.3.5 evil" }, /^Cannot install sleap-nn/],
-  ["a version that is too old", MIXED, { version: "0.0.1" }, /from 0.0.5 on/],
+  ["a version that is too old", MIXED, { version: "0.3.4" }, /Give 0.3.5 or a later release/],
 ];
 Deno.test("trainer plan: Apple Silicon needs macOS 14, whose kernel is Darwin 23", () => {
   const mac = { os: "darwin", arch: "aarch64" };

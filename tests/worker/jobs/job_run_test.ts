@@ -199,7 +199,7 @@ const devices: [device: string, gpuUuids: string[], wanted: string][] = [
   ["cpu", ["GPU-a"], CPU_FALLBACK],
 ];
 for (const [device, gpuUuids, wanted] of devices) {
-  Deno.test(`job run: a wrapper script on ${device}, with ${gpuUuids.length} GPUs`, {
+  Deno.test(`job run: a plain trainer on ${device}, with ${gpuUuids.length} GPUs`, {
     ignore: Deno.build.os === "windows",
   }, () =>
     withFolder(async (folder) => {
@@ -207,7 +207,7 @@ for (const [device, gpuUuids, wanted] of devices) {
       await Deno.mkdir(job.output, { recursive: true });
       const trainer = join(folder, "sleap-nn");
       const work = wanted === CPU_FALLBACK ? "exec sleep 600" : `touch '${job.output}/done'`;
-      const script = `#!/bin/sh\necho 'Using device: ${device}'\n${work}\n`;
+      const script = `#!/bin/sh\necho 'Training on ${device} accelerator'\n${work}\n`;
       await Deno.writeTextFile(trainer, script, { mode: 0o755 });
       await using labels = new ForeignLabels();
       const prepare = () => Promise.resolve(job.pathsWith(new Map()));

@@ -72,9 +72,9 @@ for (const isSandboxed of [true, false]) {
     await scene.start(client, task(4), WAITS);
     Deno.kill(await scene.warmPid(), "SIGKILL");
     match((await client.next("job_failed")).reason, /killed by SIGKILL/);
-    await scene.start(client, task(5), WAITS);
+    await scene.start(client, task(5), WAITS, { next_predictions: [{}] });
     client.endJob("job_stop", task(5));
-    match((await client.next("job_refused")).reason, /needs sleap-nn 0\.3\.3 or later/);
+    match((await client.next("job_refused")).reason, /it consists of several predictions/);
     await Deno.writeTextFile(join(scene.packages, "sleap_nn", "go"), "");
     await scene.result(client, task(5));
   }, { isSandboxed });

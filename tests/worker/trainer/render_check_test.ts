@@ -13,7 +13,7 @@ Deno.test({
       const check = new RenderCheck();
       const faultOf = async (name: string, script: string) => {
         await Deno.writeTextFile(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-        return await check.faultOf(join(folder, name));
+        return await check.faultOf(join(folder, name), { programs: {} });
       };
       const failing = (error: string) => `echo Traceback >&2; echo '${error}' >&2; exit 1`;
       equal(await faultOf("able", "echo a warning >&2"), undefined);
@@ -23,6 +23,9 @@ Deno.test({
         /cannot render videos \(ImportError: libEGL.*install libegl1.*remove --export mp4/,
       );
       match(await faultOf("old", failing("ImportError: render_video")) ?? "", /newer sleap-nn/);
-      match(await check.faultOf(join(folder, "absent")) ?? "", /cannot render videos/);
+      match(
+        await check.faultOf(join(folder, "absent"), { programs: {} }) ?? "",
+        /cannot render videos/,
+      );
     }),
 });

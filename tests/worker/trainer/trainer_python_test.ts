@@ -23,6 +23,7 @@ const scripts: [what: string, script: (python: string) => string, isFound: boole
   ["pipx", (python) => `#!${python} -E\n${IMPORT}`, true],
   ["an environment that was moved", (python) => `#!${python}.old\n${IMPORT}`, false],
   ["a site's own script", () => '#!/bin/bash\nmodule load sleap\nexec sleap-nn "$@"\n', false],
+  ["one that sets variables", (python) => `#!${python}\nos.environ["A"] = "1"\n${IMPORT}`, false],
   ["a site's own Python", (python) => `#!${python}\nimport site_rules, sleap_nn\n`, false],
 ];
 for (const [what, script, isFound] of scripts) {

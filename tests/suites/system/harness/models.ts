@@ -1,7 +1,5 @@
 /** Provides a minimal configuration for every model type that sleap-nn trains. */
 
-import { versionFault } from "../../../../lib/sleap/runner/sleap_nn_version.ts";
-
 const CONFMAPS = "confmaps: { sigma: 2.5, output_stride: 4 }";
 const SEGMENTATION = "segmentation: { output_stride: 4 }";
 
@@ -24,10 +22,8 @@ const HEADS: Readonly<Record<string, string>> = {
   bbox_ssd: "ssd: { output_stride: 8, num_levels: 1 }",
 };
 
-/** The models that `version` trains. */
-export function headsOf(version: string | undefined): string[] {
-  return Object.keys(HEADS).filter((head) => versionFault(version, [head]) === undefined);
-}
+/** The types of models that sleap-nn trains. */
+export const MODEL_TYPES = Object.keys(HEADS);
 
 /** Returns a minimal configuration for `head`, like a hand-written one. */
 export function configFor(

@@ -44,6 +44,8 @@ export class Stage implements AsyncDisposable {
   static async open(
     { rtc = "auto", bin = BIN, ...surroundings }: StageOptions = {},
   ): Promise<Stage> {
+    // Benchmarks and trials use shell stand-ins too, without the isolation of a test.
+    Deno.env.set("SLEAP_RTC_PLAIN_TRAINER", "1");
     const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-e2e-" });
     try {
       await allowOtherComputers(join(folder, "home"));

@@ -1,6 +1,6 @@
 /**
- * Installs and controls the stand-in of `stand_in_sleap_nn.sh`. A worker sees it as a sleap-nn behind
- * a wrapper script. Tests that need our Python hooks use `paced_sleap_nn.ts`.
+ * Installs and controls the stand-in of `stand_in_sleap_nn.sh`. A worker runs it as a plain
+ * trainer. Tests that need our Python hooks use `paced_sleap_nn.ts`.
  *
  * A key selects runs: `train` or `track`, a run name or a video's name, that name up to its first
  * dot, a model's type, or a GPU's UUID. Files in `canned/TEXT` beside the program join the results

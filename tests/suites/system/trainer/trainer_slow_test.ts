@@ -5,11 +5,10 @@ import { readdirSync } from "node:fs";
 import { basename } from "node:path";
 import type { Line } from "../../../../lib/demo/lab/program.ts";
 import { EXPORT_FORMATS } from "../../../../lib/sleap/runner/prediction_export.ts";
-import { installedPackage } from "../../../../lib/worker/trainer/trainer_version.ts";
 import { lacks } from "../../../requirements.ts";
 import { IS_FULL } from "../../../support/test_size.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
-import { headsOf } from "../harness/models.ts";
+import { MODEL_TYPES } from "../harness/models.ts";
 import { pythonOutput } from "../harness/paced_sleap_nn.ts";
 import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
 import { endsWith } from "../harness/stage.ts";
@@ -38,7 +37,7 @@ Deno.test(
     if (!IS_FULL) return;
     await test.step(`stops a ${STOPPED_HEAD} model, which tracks two animals`, () =>
       stopAndTrack(lab));
-    for (const head of headsOf((await installedPackage(lab.sleapNn, "sleap-nn"))?.version)) {
+    for (const head of MODEL_TYPES) {
       if (head !== STOPPED_HEAD) await test.step(`trains ${head}`, () => trainHead(lab, head));
     }
   },

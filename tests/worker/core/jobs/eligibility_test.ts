@@ -132,8 +132,8 @@ const withKey = (line: string) => ({ ...FRESH, config_content: `${SAMPLE_CONFIG}
 const versions: [what: string, spec: object, program: object, reason: RegExp][] = [
   [
     "a newer writer with known keys",
-    withKey("sleap_nn_version: 0.3.5"),
-    { version: "0.2.0" },
+    withKey("sleap_nn_version: 0.4.0"),
+    { version: "0.3.5" },
     /^$/,
   ],
   [
@@ -145,28 +145,12 @@ const versions: [what: string, spec: object, program: object, reason: RegExp][] 
   ["a key of a newer release", withKey("future: 1"), { version: "0.3.6" }, /^$/],
   ["a key of a checkout", withKey("future: 1"), { version: "0.3.5", isFromSource: true }, /^$/],
   ["a key of a custom trainer", withKey("future: 1"), {}, /^$/],
-  ["top-down on 0.3.1", PAIR, { version: "0.3.1" }, /^$/],
-  ["top-down on 0.3.2", PAIR, { version: "0.3.2" }, /^sleap-nn 0\.3\.2 loses .* 0\.3\.3\); run `/],
-  ["top-down on 0.3.3", PAIR, { version: "0.3.3" }, /^$/],
-  ["one model on 0.3.2", { ...PAIR, models: ["a"] }, { version: "0.3.2" }, /^$/],
-  [
-    "a pair that then predicts on 0.3.2",
-    { ...FRESH, next_config_contents: [SAMPLE_CONFIG], predict: true },
-    { version: "0.3.2" },
-    /top-down/,
-  ],
-  [
-    "a pair on 0.3.2",
-    { ...FRESH, next_config_contents: [SAMPLE_CONFIG] },
-    { version: "0.3.2" },
-    /^$/,
-  ],
   ["a part on its version", { ...PAIR, trainer_version: "0.3.5" }, { version: "0.3.5" }, /^$/],
   [
     "a part on another version",
     { ...FRESH, trainer_version: "0.3.5" },
-    { version: "0.3.4" },
-    /must run on sleap-nn 0\.3\.5, but the worker has 0\.3\.4/,
+    { version: "0.3.6" },
+    /must run on sleap-nn 0\.3\.5, but the worker has 0\.3\.6/,
   ],
 ];
 for (const [what, fields, program, reason] of versions) {

@@ -1,7 +1,6 @@
 """Keeps sleap-nn from removing a user's labels when it tracks existing predictions.
 
-A tracker drops the poses that get no track, such as those beyond `--max_tracks`. Versions before
-0.3.1 also filter the labels, between loading and tracking them.
+A tracker drops the poses that get no track, such as those beyond `--max_tracks`.
 """
 
 from collections.abc import Iterable
@@ -10,7 +9,6 @@ from typing import Any
 from ..hooks.tracking_hook import hook_tracking
 from ..stage.job_warnings import warn_beside
 from ..upstream.availability import must_fit
-from ..upstream.patching import Function, intercept
 
 Labelled = dict[tuple[int, int], list[Any]]
 
@@ -44,39 +42,10 @@ def restore_untracked(frames: Iterable[Any], labelled: Labelled, output: str) ->
     )
 
 
-def keep_in_predict(output: str) -> None:
+def keep_labels(output: str) -> None:
+    """`output` is the file that sleap-nn writes."""
     labelled: Labelled = {}
     must_fit("tracking_hook")
     hook = hook_tracking()
     hook.before.append(lambda labels: labelled.update(labels_in(labels.labeled_frames)))
     hook.after.append(lambda tracked: restore_untracked(tracked.labeled_frames, labelled, output))
-
-
-def keep_in_track(output: str) -> None:
-    loaded: list[Any] = []
-    labelled: Labelled = {}
-
-    def track(plain: Function, *args: Any, **options: Any) -> Any:
-        restore(loaded, labelled)
-        tracked = plain(*args, **options)
-        restore_untracked(tracked, labelled, output)
-        return tracked
-
-    if must_fit("kept_labels"):
-        intercept("sleap_nn.legacy_predict:run_tracker")(track)
-    elif must_fit("kept_labels_of_old_track"):
-        intercept("sleap_nn.predict:run_tracker")(track)
-    else:
-        return
-
-    @intercept("sleap_io:load_slp")
-    def load(plain: Function, *args: Any, **options: Any) -> Any:
-        labels = plain(*args, **options)
-        loaded.extend(labels.user_labeled_frames)
-        labelled.update(labels_in(labels.labeled_frames))
-        return labels
-
-
-def keep_labels(command: str, output: str) -> None:
-    """`command` is sleap-nn's `predict` or `track`, and `output` the file that it writes."""
-    (keep_in_track if command == "track" else keep_in_predict)(output)

@@ -103,7 +103,7 @@ def keep_colour_for(args: Sequence[str]) -> None:
     if keeper.is_on or "--ensure_grayscale" in args or not any(map(takes_colour, models)):
         return
     keeper.start()
-    keeper.can_mix = args[0] != "track" and fits("batch_reader")
+    keeper.can_mix = fits("batch_reader")
     if keeper.can_mix:
         read_batches_with(read_mixed_batches)
 

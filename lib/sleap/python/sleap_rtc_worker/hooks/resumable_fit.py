@@ -1,9 +1,9 @@
 """Makes a training write checkpoints that another worker can resume from.
 
-sleap-nn's own `last.ckpt` is not enough. Older versions write it only when the model improves, and
-after a resume in another folder, Lightning forgets the best model and sleap-nn forgets the log. So
-a checkpoint is a ZIP of the trainer's state, the models and the log. Writing checkpoints takes at
-most a twentieth of the time. A model that is already trained is only unpacked.
+sleap-nn's own `last.ckpt` is not enough. After a resume in another folder, Lightning forgets the
+best model and sleap-nn forgets the log. So a checkpoint is a ZIP of the trainer's state, the models
+and the log. Writing checkpoints takes at most a twentieth of the time. A model that is already
+trained is only unpacked.
 """
 
 import errno

@@ -9,8 +9,6 @@ import os
 from collections.abc import Iterable
 from typing import Any
 
-from ..upstream.availability import fits
-from ..upstream.patching import Function, intercept
 from .tracking_hook import hook_tracking
 
 # Beside the predictions. `result_files.ts` has the same name.
@@ -30,8 +28,8 @@ def frame_rows(labels: Any) -> Iterable[int]:
         yield from (len(getattr(frame, kind, ())) for kind in DETECTION_KINDS[1:])
 
 
-def record_tracker_input(command: str, beside: str) -> None:
-    """Patches this process and its later forks. `command` is sleap-nn's `predict` or `track`."""
+def record_tracker_input(beside: str) -> None:
+    """Patches this process and its later forks."""
     path, writer = os.path.join(os.path.dirname(beside), TRACKER_INPUT_NAME), None
 
     def record(rows: Iterable[int]) -> None:
@@ -41,13 +39,4 @@ def record_tracker_input(command: str, beside: str) -> None:
             array.array("i", rows).tofile(file)
         writer = os.getpid()
 
-    def track(
-        plain: Function, tracker: Any, untracked_instances: Any, frame_idx: int, image: Any = None
-    ) -> Any:
-        record((UNKNOWN_VIDEO, frame_idx, len(untracked_instances), 0, 0, 0))
-        return plain(tracker, untracked_instances, frame_idx, image)
-
-    if command == "predict":
-        hook_tracking().before.append(lambda labels: record(frame_rows(labels)))
-    elif fits("tracker_input"):
-        intercept("sleap_nn.tracking.tracker:Tracker.track")(track)
+    hook_tracking().before.append(lambda labels: record(frame_rows(labels)))

@@ -19,7 +19,6 @@ from ..fixes.exact_frames import (
 from ..fixes.hdf5_axes import keep_hdf5_axes
 from ..fixes.heap_trimming import trimming_heap
 from ..fixes.lost_colour import keep_colour_for
-from ..fixes.unreadable_video import require_readable
 from ..fixes.video_decoders import DAMAGED
 from ..fixes.video_description import describe_every_video
 from ..hooks.prediction_hook import hook_prediction
@@ -41,7 +40,7 @@ NAMED_RANGES_MAX = 20
 def run_sleap_nn(args: Sequence[str]) -> None:
     from sleap_nn.cli import cli
 
-    if args[0] == "predict" and fits("prediction_hook"):
+    if fits("prediction_hook"):
         hook_prediction().output = value_of(args, "-o") or ""
     elif "--model_paths" in args or not keeps_frames():
         report_uncounted("predicting" if "--model_paths" in args else "tracking")
@@ -111,7 +110,6 @@ def predict_exactly(
     elif "--model_paths" in args and not follows_labels(args, frames):
         video = opened or open_exactly(path, int(value_of(args, "--video_index") or 0))
     if video is None:
-        require_readable(path)
         refuse_damaged_seeks()
         with using_shortcuts(args):
             run_sleap_nn(args)

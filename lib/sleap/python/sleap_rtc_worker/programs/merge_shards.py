@@ -164,7 +164,7 @@ def track_loaded(shards: list[Shard], order: MergeOrder, merged: str, args: list
     if exact := open_for_tracker(order.video, shards[-1]["stop"], args):
         replace_reader(exact, compares=False)
     score_frames_at_once()
-    record_tracker_input("predict", merged)
+    record_tracker_input(merged)
     run_sleap_nn(args)
 
 
@@ -196,7 +196,7 @@ def track_spooled(shards: list[Shard], order: MergeOrder, merged: str, args: lis
 
     create_without_frames(shards, order.video, merged)
     score_frames_at_once()
-    record_tracker_input("predict", merged)
+    record_tracker_input(merged)
     track_beside(fill, args, order.allows_blocks)
 
 
@@ -242,7 +242,7 @@ def main(text: str, *options: str) -> None:
         require_gpus()
         if order.tracking is not None:
             score_frames_at_once()
-            record_tracker_input("predict", output)
+            record_tracker_input(output)
         predict_exactly(["predict", "--data_path", video, "-o", output, *options])
         return
     give_up_gpu()

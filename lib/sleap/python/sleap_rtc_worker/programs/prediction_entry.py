@@ -36,7 +36,7 @@ def predict_here(args: list[str]) -> None:
     else:
         admit_stage(value_of(args, "--data_path") or "", LABELS_COST)
         collect_garbage_rarely()
-        keep_labels(args[0], value_of(args, "-o") or "")
+        keep_labels(value_of(args, "-o") or "")
         end_tracking_on_stop(value_of(args, "-o") or "")
     predict_exactly(args)
 
@@ -48,7 +48,7 @@ def run_prediction(predict: Callable[[list[str]], object], args: list[str]) -> N
     importlib.import_module("sleap_nn.cli")
     if "--tracking" in args:
         score_frames_at_once()
-        record_tracker_input(args[0], value_of(args, "-o") or "")
+        record_tracker_input(value_of(args, "-o") or "")
     if not PROCESS.is_reused:
         gc.freeze()
     gc.enable()

@@ -31,16 +31,11 @@ PASSED_OPTIONS: list[tuple[object, ...]] = []
 def score_pairs(tracker: Any, poses: list[Any], earlier: list[Any]) -> Any:
     """Returns a row for each pose, and a column for each earlier pose."""
     import numpy as np
-    import sleap_nn
 
     score = tracker._scoring_functions[tracker.scoring_method]
     if tracker.scoring_method != "oks":
         return np.array([[score(pose, other) for other in earlier] for pose in poses])
-    oks = functools.partial(score, np.array(poses), stddev=tracker.oks_stddev)
-    # That version takes only one earlier pose at a time.
-    if sleap_nn.__version__ == "0.3.3":
-        return np.hstack([oks(other) for other in earlier])
-    return oks(np.array(earlier))
+    return score(np.array(poses), np.array(earlier), stddev=tracker.oks_stddev)
 
 
 def reduce_windows(tracker: Any, windows: Any) -> Any:

@@ -58,8 +58,7 @@ def has_version(feature: str) -> bool:
         return installed in versions and (
             FEATURES[feature].package != "sleap-nn" or is_from_archive()
         )
-    is_older = installed is not None and release_of(installed) < release_of(versions)
-    return is_older == versions.startswith("<")
+    return installed is None or release_of(installed) >= release_of(versions)
 
 
 def missing_name(feature: str) -> "str | None":

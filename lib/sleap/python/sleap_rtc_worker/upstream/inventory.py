@@ -22,7 +22,7 @@ class Feature:
     # What users lose without it, as a clause.
     without: str
     package: str
-    # Of that package: `any`, `>=VERSION`, `<VERSION`, or the releases with which `test` has passed.
+    # Of that package: `any`, `>=VERSION`, or the releases with which `test` has passed.
     versions: str | list[str]
     test: str
     # Other features, whose names it needs too.
