@@ -10,6 +10,7 @@ import { z } from "zod";
 import { errorMessage } from "../../../../lib/base/error_message.ts";
 import { Lab } from "../../../../lib/demo/lab/lab.ts";
 import { Program } from "../../../../lib/demo/lab/program.ts";
+import { LOOPBACK } from "../../../../lib/demo/lab/site.ts";
 import { shellWords } from "../../../../lib/sleap/runner/exported_prediction.ts";
 import { ONE_RUN_NOTICE } from "../../../../lib/sleap/runner/stage_title.ts";
 import { pythonOf } from "../../../../lib/worker/trainer/trainer_python.ts";
@@ -29,7 +30,8 @@ const WARM_PYTHON = program("warm_python.py");
 /** The project whose reference training gives the model for all predictions on numbered frames. */
 const MODEL_SEED = 0;
 const SHOWN_LINES_MAX = 12;
-const LEGACY_EVERY = 5;
+/** Two seeds of every five run on the worker whose sleap-nn is behind a wrapper script. */
+const WRAPPED_REMAINDERS = [0, 3];
 const ENDING_COMMANDS = new Map([["is cancelled", "cancel"], ["is stopped", "stop"]]);
 const HEADS = ["bottomup", "centroid", "centered_instance", "single_instance"] as const;
 
@@ -94,15 +96,19 @@ export async function* compareProjects(
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   const movement = stack.use(new Movement(movementPython, folder));
   await startWarmPython(python, folder, stack);
-  const lab = stack.adopt(await Lab.open(folder, "auto", bin), (lab) => lab.close());
+  // Under the tests' variable, a wrapper script that is not seen through would go unnoticed.
+  const site = { ...LOOPBACK, within: () => ["env", "-u", "SLEAP_RTC_PLAIN_TRAINER"] };
+  const lab = stack.adopt(await Lab.open(folder, "auto", bin, { site }), (lab) => lab.close());
   const bench = new Bench(lab, movement, bin);
   await Deno.mkdir(bench.path("mount"), { recursive: true });
-  // A worker that cannot tell the version of its sleap-nn predicts with the older `track` command.
   await Deno.mkdir(join(folder, "bin"));
   await Deno.copyFile(join(folder, "sleap-nn"), join(folder, "bin/sleap-nn"));
   await Deno.symlink(join(dirname(python), "../lib"), join(folder, "lib"));
+  await writeWrapper(python, folder);
   const workers = await lab.addWorkers(
-    Object.entries({ current: "bin/sleap-nn", legacy: "sleap-nn" }).map(([name, executable]) => ({
+    Object.entries({ direct: "bin/sleap-nn", wrapped: "site/launch" }).map((
+      [name, executable],
+    ) => ({
       name,
       gpuMemoryMb: 0,
       // The sandbox would hide the socket of the warm Python.
@@ -136,11 +142,33 @@ async function startWarmPython(python: string, folder: string, stack: AsyncDispo
   if ((await output.read()).done) throw new Error(`${python} cannot import sleap-nn`);
   const scripts = {
     python: `#!/bin/sh\nexec '${python}' -S '${WARM_PYTHON}' run '${folder}' "$@"\n`,
-    "sleap-nn": `#!${folder}/python\nimport sys\nfrom sleap_nn.cli import cli\n` +
-      'sys.exit(2) if "--version" in sys.argv else cli()\n',
+    "sleap-nn": `#!${folder}/python\nfrom sleap_nn.cli import cli\ncli()\n`,
   };
   for (const [name, text] of Object.entries(scripts)) {
     await Deno.writeTextFile(join(folder, name), text, { mode: 0o755 });
+  }
+}
+
+/**
+ * Writes `site/launch`, which loads a module and then runs sleap-nn. The module has a `sitecustomize`, as
+ * those of EasyBuild do. Its Python forks the warm one only if it has the module's variable.
+ */
+async function writeWrapper(python: string, folder: string): Promise<void> {
+  const site = join(folder, "site");
+  const files = {
+    launch: `#!/bin/sh\n. '${site}/module.sh'\nsite-nn "$@"\n`,
+    "module.sh": `export SITE_WARM='${folder}' PATH='${site}':$PATH\n` +
+      `export PYTHONPATH='${site}/packages':$PYTHONPATH\n`,
+    "packages/sitecustomize.py": "",
+    // A fork has long imported sleap-nn, so the worker's probe needs a fresh Python.
+    python: `#!/bin/sh\ncase "$*" in *--version) exec '${python}' "$@" ;; esac\n` +
+      'exec "${SITE_WARM:?}/python" "$@"\n',
+    "site-nn": `#!${site}/python\nimport sys\nsys.executable = "${site}/python"\n` +
+      "from sleap_nn.cli import cli\ncli()\n",
+  };
+  await Deno.mkdir(join(site, "packages"), { recursive: true });
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(join(site, name), text, { mode: 0o755 });
   }
 }
 
@@ -181,6 +209,8 @@ class Bench {
   readonly #lab: Lab;
   readonly #movement: Movement;
   readonly #bin: string | undefined;
+  /** The worker of the current project. */
+  #worker: "direct" | "wrapped" = "direct";
 
   constructor(lab: Lab, movement: Movement, bin: string | undefined) {
     this.#lab = lab;
@@ -194,7 +224,9 @@ class Bench {
 
   async compare(seed: number): Promise<Comparison> {
     const earlier = failedShortcuts(this.#lab);
-    const comparison = await this.#compareResults(seed);
+    this.#worker = WRAPPED_REMAINDERS.includes(seed % 5) ? "wrapped" : "direct";
+    const results = await this.#compareResults(seed);
+    const comparison = { ...results, traits: [...results.traits, `${this.#worker} worker`] };
     const lines = failedShortcuts(this.#lab).filter((line) => !earlier.includes(line));
     if (lines.length === 0) return comparison;
     return { ...comparison, outcome: "failed", detail: [...lines, comparison.detail].join("\n") };
@@ -312,7 +344,7 @@ class Bench {
     const info = { seed, traits, differences };
     const isDropIn = remote[0] === "sleap-nn";
     const { code, output } = await this.#runRemotely(
-      [...remote, ...isDropIn ? models("-m") : [...models("--model"), "--worker", "current"]],
+      [...remote, ...isDropIn ? models("-m") : [...models("--model"), "--worker", this.#worker]],
     );
     if (code !== 0) return { ...info, outcome: "failed", detail: output };
     const wanted = await this.#summarize("reference");
@@ -379,11 +411,8 @@ class Bench {
       // Without a threshold even an untrained model gives points and scores that depend on the frame.
       args.push("-m", model, "--peak_threshold", "0", "-o", "results/predictions.slp");
       project.remote.push("--model", model, "--peak-threshold", "0");
-      if (seed % LEGACY_EVERY === 0) args[0] = "track";
     }
-    const worker = args[0] === "track" ? "legacy" : "current";
-    project.remote.push("--worker", worker);
-    project.traits.push(`${worker} worker`);
+    project.remote.push("--worker", this.#worker);
     return project;
   }
 
@@ -412,7 +441,7 @@ class Bench {
 
   /** Runs all commands of a project. The result, and the frames that were read, are the last one's. */
   async #runCommands({ earlier, remote, folder, said }: Project) {
-    const worker = ["--worker", "current"];
+    const worker = ["--worker", this.#worker];
     for (const { args, ending } of earlier) {
       const command = ENDING_COMMANDS.get(ending);
       const whileRunning = command === undefined
@@ -473,7 +502,7 @@ class Bench {
     const PATH = folder + delimiter + Deno.env.get("PATH");
     const client = new Program({
       args,
-      env: { ...environment, PATH, SLEAP_RTC_OPTIONS: "--worker current" },
+      env: { ...environment, PATH, SLEAP_RTC_OPTIONS: `--worker ${this.#worker}` },
       cwd: this.path(cwd),
       bin: this.#bin,
     });

@@ -12,7 +12,7 @@ import { compareProjects } from "./comparison.ts";
  * model that is then resumed leaves a frame out. 2 is a training, 167 is one on a `.seq`
  * video, and 1575 is one on an uploaded HDF5 recording with `channels_first`. 154, 308 and 462 vary
  * the size and colour of the pictures, one for each pipeline. 10 continues an identity model, and 40
- * has damaged frames.
+ * has damaged frames. Seeds that end in 0, 3, 5 or 8 run behind a wrapper script.
  */
 const SEEDS = [
   ...[2, 10, 40, 154, 1575, 61016, 61088, 880005],
