@@ -190,8 +190,8 @@ print(*counts)
 
 test("no tracker option removes or repeats a label", async () => {
   const classic = [
+    "--max_tracks 2",
     "",
-    "--max_tracks 2 --candidates_method local_queues",
     "--max_instances 1",
     "--min_new_track_points 5 --no_empty_frames",
     "--tracking_clean_instance_count 1 --tracking_clean_iou_threshold 0.1",

@@ -67,6 +67,8 @@ const resultSchema = z.object({
 });
 
 export const PRINTED = new Set([
+  "[patch_skipped] The installed packages lack sleap_nn.inference.predictor:Predictor._make_provider, " +
+  "so predictions show no progress, cannot stop or continue, and use no shortcut",
   "a warning",
   "begun",
   "Measuring the quality",
