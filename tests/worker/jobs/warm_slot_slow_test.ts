@@ -339,8 +339,9 @@ const EXPORT_FAULTS = {
 /** Tracking fails unless it can patch these names, which keeps a user's labels. */
 const TRACKER_FILES = {
   "h5py.py": "def File(*_): raise OSError",
-  "sleap_nn/legacy_predict.py": "run_tracker = None",
-  "sleap_io.py": "load_slp = None\nclass Video: open = None",
+  "sleap_nn/inference/predictor.py": "apply_tracking = None",
+  "sleap_nn/inference/tracking.py": "apply_tracking = None",
+  "sleap_io.py": "class Video: open = None",
 };
 /** A job without a model runs under `job-stages`, with one client for each stage. */
 const STAGE_RUNNERS = {
