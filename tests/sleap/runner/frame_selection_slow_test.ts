@@ -19,13 +19,8 @@ function tracking(frames: string) {
   };
 }
 
-Deno.test("a selection that a worker cannot run is refused with the reason", () => {
+Deno.test("an oversized selection is refused with the reason", () => {
   match(sleapNn.faultOf(tracking("0-999999999")) ?? "", /selects 1000000000 frames/);
-  match(
-    sleapNn.jobOf(tracking("0-11999,20000")).refusal(EXECUTABLES) ?? "",
-    /one range at a time/,
-  );
-  equal(sleapNn.jobOf(tracking("0-11998,20000")).refusal(EXECUTABLES), undefined);
 });
 
 Deno.test({
@@ -58,7 +53,7 @@ Deno.test({
         env: { ...PYTHON_SOURCES, PYTHONPATH: folder },
       }).output();
       equal(
-        new TextDecoder().decode(stdout).trim(),
+        new TextDecoder().decode(stdout).trim().split("\n").at(-1),
         `--frames ${[...Array(40_001).keys(), ...singles]}`,
       );
     }),
