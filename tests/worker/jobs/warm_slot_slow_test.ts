@@ -72,9 +72,9 @@ for (const isSandboxed of [true, false]) {
     await scene.start(client, task(4), WAITS);
     Deno.kill(await scene.warmPid(), "SIGKILL");
     match((await client.next("job_failed")).reason, /killed by SIGKILL/);
-    await scene.start(client, task(5), WAITS);
+    await scene.start(client, task(5), WAITS, { next_predictions: [{}] });
     client.endJob("job_stop", task(5));
-    match((await client.next("job_refused")).reason, /needs sleap-nn 0\.3\.3 or later/);
+    match((await client.next("job_refused")).reason, /it consists of several predictions/);
     await Deno.writeTextFile(join(scene.packages, "sleap_nn", "go"), "");
     await scene.result(client, task(5));
   }, { isSandboxed });
@@ -339,8 +339,9 @@ const EXPORT_FAULTS = {
 /** Tracking fails unless it can patch these names, which keeps a user's labels. */
 const TRACKER_FILES = {
   "h5py.py": "def File(*_): raise OSError",
-  "sleap_nn/legacy_predict.py": "run_tracker = None",
-  "sleap_io.py": "load_slp = None\nclass Video: open = None",
+  "sleap_nn/inference/predictor.py": "apply_tracking = None",
+  "sleap_nn/inference/tracking.py": "apply_tracking = None",
+  "sleap_io.py": "class Video: open = None",
 };
 /** A job without a model runs under `job-stages`, with one client for each stage. */
 const STAGE_RUNNERS = {
