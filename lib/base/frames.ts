@@ -43,6 +43,8 @@ export function parseFrames(typed: string): Parsed<FrameRange[]> {
 /** Whether a valid list can also be read with commas inside its numbers, as `0-12,500` can. */
 function mayHaveThousands(text: string): boolean {
   if (LIKELY_THOUSANDS.test(text)) return true;
+  // A list of single frames that writes one thousand without a comma, such as `17,245,1204`.
+  if (/^[\d,]*\d{4}[\d,]*$/.test(text)) return false;
   const joined = text.replace(GROUPED, (grouped) => {
     const digits = grouped.replaceAll(",", "");
     return digits.length > DIGITS_MAX ? grouped : digits;

@@ -11,8 +11,6 @@ type VideoTrait =
   | "scanned"
   /** sleap-io 0.9.5 has a reader for it. */
   | "readable"
-  /** sleap-io can open an empty file in its place. */
-  | "opens_empty"
   /** Browsers may play it, depending on the codec. */
   | "playable"
   /** A client of the Python original may send it to be tracked. */
@@ -26,14 +24,14 @@ type VideoTrait =
 
 /** Each type's extensions, with its form and its traits. */
 const VIDEO_TYPES: Readonly<Record<string, readonly [VideoForm, ...VideoTrait[]]>> = {
-  "mp4 mov mkv": ["movie", "scanned", "readable", "opens_empty", "playable", "bridged", "common"],
-  "avi": ["movie", "scanned", "readable", "opens_empty", "bridged", "common"],
+  "mp4 mov mkv": ["movie", "scanned", "readable", "playable", "bridged", "common"],
+  "avi": ["movie", "scanned", "readable", "bridged", "common"],
   "mj2": ["movie", "scanned", "readable", "bridged"],
   "seq": ["movie", "scanned", "readable", "unsplittable"],
   "m4v": ["movie", "scanned", "playable"],
   "webm": ["movie", "playable", "bridged"],
   "mpg mpeg wmv": ["movie"],
-  "png jpg jpeg bmp": ["image", "readable", "opens_empty"],
+  "png jpg jpeg bmp": ["image", "readable"],
   "tif tiff": ["tiff", "readable", "unsplittable"],
   "h5 hdf5": ["hdf5", "readable", "unsplittable"],
   "slp": ["labels", "readable", "bridged", "common"],

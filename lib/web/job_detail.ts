@@ -4,6 +4,7 @@ import { dirname, relative } from "node:path";
 import { z } from "zod";
 import { isPoseFile } from "../client/study/core/file_names.ts";
 import { missingText } from "../client/view/job_models.ts";
+import { RESUME_ADVICE } from "../client/view/partial_results.ts";
 import { stateLabel } from "../client/view/state_label.ts";
 import { isActive, type JobView, type TaskView } from "../client/view/task_view.ts";
 import { isJobId, type JobId } from "../base/id.ts";
@@ -29,13 +30,10 @@ export interface DetailInfo {
   readonly room: ShownRoom;
   /** The description that it was submitted with, if that was on this computer. */
   readonly description: unknown;
-  /** The same, or else the computer's own if it shares the dashboard. Only the input is shown of it. */
-  readonly inputDescription: unknown;
   /** The download mark of each task. See {@linkcode ResultSource.download}. */
   readonly downloads: ReadonlyMap<JobId, string>;
   readonly mayReadAllLogs: boolean;
   readonly mayAct: boolean;
-  readonly maySave: boolean;
   readonly nowMs: number;
 }
 
@@ -69,7 +67,7 @@ export function pageDetailOf(shown: ShownJob, info: DetailInfo): PageDetail {
       ? { id: parentId, name: cleanText(room.titles.get(parentId) ?? parentId) }
       : null,
     input: cleanText(
-      (isTask ? undefined : severalLabels(info.inputDescription)) ?? row.input ?? "",
+      (isTask ? undefined : severalLabels(info.description)) ?? row.input ?? "",
     ),
     submittedAtMs: row.submittedAtMs ?? null,
     causes: causesOf(row, info).map(cleanText),
@@ -78,7 +76,7 @@ export function pageDetailOf(shown: ShownJob, info: DetailInfo): PageDetail {
     mayReadLog: row.isOurs || info.mayReadAllLogs,
     sources: deliveringTasks(shown).map((task) => sourceOf(task, info)),
     actions: row.isOurs && info.mayAct ? actionsFor(shown, isTask, info) : [],
-    maySave: row.isOurs && info.maySave && hasResults(shown),
+    maySave: row.isOurs && info.mayAct && hasResults(shown),
     qualityVersion:
       row.isOurs && kindTraits(row.kind).predicts && row.role === undefined && hasResults(shown)
         ? `${shown.tasks.filter((task) => !isActive(task)).length} finished`
@@ -103,7 +101,7 @@ function sourceOf(task: JobView, { room, downloads }: DetailInfo): ResultSource 
     taskId,
     isActive: isActive(task),
     download: cleanText(downloads.get(taskId) ?? ""),
-    hasPreviews: isOwnTraining && state !== "queued",
+    hasPreviews: isOwnTraining && state !== "queued" && task.worker !== undefined,
     hasRemoteResults: isOurs && state === "succeeded",
   };
 }
@@ -120,6 +118,7 @@ function causesOf(row: JobView, { room, nowMs }: DetailInfo): string[] {
     ...failure === undefined ? [] : [failure],
     ...counts?.failed ? [`${counts.failed} of its tasks failed`] : [],
     ...missing === undefined ? [] : [missingText(missing)],
+    ...row.isPartial ? [`It was stopped early. ${RESUME_ADVICE}`] : [],
     ...stateLabel(row) === "download refused"
       ? [`Its download was refused: ${row.downloadError}`]
       : [],

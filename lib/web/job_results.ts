@@ -141,6 +141,7 @@ function pagePredictionsOf(
     height,
     crop: preview.crop ? cropBox(preview.crop) : null,
     frames: Math.max(length ?? 0, last + 1),
+    partial: preview.partial,
     first,
     windowFrames,
     videoProblem: "problem" in played ? cleanText(played.problem) : "",

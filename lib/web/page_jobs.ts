@@ -86,7 +86,6 @@ export function pageJobsOf(
       owner: cleanText(job.person ?? "-"),
       ...labels,
       running: counts?.running ?? Number(labels.state === "running"),
-      queued: counts?.queued ?? Number(state === "queued"),
       isFlagged: job.flags !== undefined && job.flags.length > 0,
       isActive: isActive(job),
       endedAtMs: job.endedAtMs ?? null,

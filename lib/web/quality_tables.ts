@@ -11,7 +11,7 @@ import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import { exportFormatOf } from "../sleap/runner/prediction_export.ts";
 import type { JobSource } from "./job_source.ts";
 import type { PageProofreading, PageQuality } from "./page/job_model.ts";
-import { withSwapShare } from "./page/quality_text.ts";
+import { FRAMES_READ, withSwapShare } from "./page/quality_text.ts";
 import { type ShownStudy, shownStudy } from "./shown_study.ts";
 
 /** Jobs whose records are remembered. Higher: more memory; lower: workers are asked again. */
@@ -21,15 +21,12 @@ const JOBS_MAX = 16;
 export class QualityTables {
   readonly #room: Room;
   readonly #source: JobSource;
-  readonly #isShared: boolean;
   /** Each `Job` caches its records. Its reads run one at a time, so that each is fetched once. */
   readonly #jobs = new Map<JobId, { readonly job: Job; readonly turn: Promise<unknown> }>();
 
-  /** @param computer Has this computer's downloads, if the dashboard is shared under a key of its own. */
-  constructor(room: Room, source: JobSource, computer: Room | undefined) {
-    this.#room = computer ?? room;
+  constructor(room: Room, source: JobSource) {
+    this.#room = room;
     this.#source = source;
-    this.#isShared = computer !== undefined;
   }
 
   /**
@@ -52,13 +49,13 @@ export class QualityTables {
     return await this.#forPage((await this.study(batch)).rows);
   }
 
-  /** Returns as much of a batch's study as the dashboard's readers may see. */
+  /** Returns a batch's videos, with the rest of its study. */
   async study(batch: JobId): Promise<ShownStudy> {
     const own = await this.#read(batch);
     const whole = await this.#room.wholeStudy(batch, own);
     const makers = whole?.others.flatMap(({ makers }) => makers.flatMap((id) => id ?? [])) ?? [];
     const pages = await this.#source.pagesOf(makers);
-    return shownStudy(own, whole, { pages, isShared: this.#isShared });
+    return shownStudy(own, whole, pages);
   }
 
   async #forPage(rows: readonly VideoQuality[]): Promise<PageQuality[]> {
@@ -98,7 +95,7 @@ export function pageQualityOf(row: VideoQuality): PageQuality {
     possibleSwaps,
     swapFrames,
     figures: figures === undefined ? [] : [
-      ["Frames read", `${figures.framesRead} of ${figures.framesExpected}`],
+      [FRAMES_READ, `${figures.framesRead} of ${figures.framesExpected}`],
       ["Animals per frame", String(figures.animalsPerFrame)],
       ["Frames with all animals", completeFrames === null ? "" : formatShare(completeFrames)],
       ["Dropped detections", String(droppedDetections ?? "")],

@@ -9,6 +9,8 @@ const VARIABLES: Readonly<Record<string, string>> = {
   SLEAP_RTC_OPTIONS: "[Options](sleap.md#options) for the jobs of the GUI and scripts",
   SLEAP_RTC_PLAIN_TRAINER:
     "If `1`, a worker runs a stand-in for sleap-nn as a plain command, without any fix. For tests",
+  SLEAP_RTC_PLAIN_SERVER:
+    "The `http://` address of a server to reach [without encryption](server_deployment.md#tls)",
   SLEAP_RTC_REDIS_PASSWORD: "The password for `signal --cluster`",
   SLEAP_RTC_DYNAMODB_TABLE: "The default for `signal --dynamodb-table`",
   COGNITO_USER_POOL_ID: "The server's [Cognito pool](server_deployment.md#cognito)",

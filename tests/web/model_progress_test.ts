@@ -68,10 +68,8 @@ Deno.test("a job that lacks a model is incomplete, and its page has the command 
   const shown = shownJob({ ...runningJob(), state: "succeeded", missing });
   const info = {
     description: undefined,
-    inputDescription: undefined,
     mayReadAllLogs: false,
     mayAct: false,
-    maySave: false,
     nowMs: 0,
   };
   const { job, causes } = pageDetailOf(shown, { ...info, room: ROOM, downloads: new Map() });
@@ -101,7 +99,7 @@ Deno.test("another person's pair has the models that workers report, and shards 
     ],
   );
   deepEqual(linesOf(splitJob({ kind: "track", role: "shard" }, 2), { curve: [] }), [
-    "0/2 done, 1 running, 1 queued",
+    "0 of 2 shards done",
   ]);
 });
 

@@ -33,10 +33,8 @@ function detailWith(description: object) {
     downloads: new Map(),
     mayReadAllLogs: false,
     mayAct: true,
-    maySave: true,
     nowMs,
     description: parseDescription(description),
-    inputDescription: parseDescription(description),
   });
 }
 
@@ -64,7 +62,7 @@ Deno.test("a batch is one job with its task counts, and a kept job shows its pla
     ["running", "2/8 done, 2 running, 3 queued, 1 failed", 0.25],
     ["queued", "Number 2 in the queue", null],
   ]);
-  deepEqual(jobs.map(({ running, queued }) => [running, queued]), [[2, 3], [0, 1]]);
+  deepEqual(jobs.map(({ running }) => running), [2, 0]);
 });
 
 Deno.test("a running video is named by its path everywhere, and its job by its study and model", () => {

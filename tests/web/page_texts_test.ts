@@ -1,6 +1,6 @@
 /** Tests that the parts of the page agree with each other, and with what has happened to a job. */
 
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
 import { jobViews } from "../../lib/client/view/job_view.ts";
 import { nextStep } from "../../lib/keeper/core/next_step.ts";
@@ -8,10 +8,12 @@ import type { Task } from "../../lib/keeper/core/task_record.ts";
 import { taskIdIn } from "../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import type { Waiting } from "../../lib/protocol/worker/queue_message.ts";
+import { pageDetailOf } from "../../lib/web/job_detail.ts";
+import type { PageDetail } from "../../lib/web/page/job_model.ts";
 import type { PageModel } from "../../lib/web/page/model.ts";
 import { figuresOfPartial, FRAMES_READ } from "../../lib/web/page/quality_text.ts";
 import { pageModelOf } from "../../lib/web/page_model.ts";
-import { shownJob, type ShownRoom } from "../../lib/web/shown_job.ts";
+import { type ShownJob, shownJob, type ShownRoom } from "../../lib/web/shown_job.ts";
 import { INFO, roomFacts, run, task } from "../keeper/core/tasks.ts";
 import { madeUpRoom, peerCalled } from "./made_up_room.ts";
 
@@ -19,8 +21,8 @@ const NOW_MS = Date.UTC(2026, 0, 7, 12);
 const ROOM = madeUpRoom({ workers: 1, jobs: 1, epoch: 0, nowMs: NOW_MS });
 const EMPTY_ROOM = madeUpRoom({ workers: 0, jobs: 0, epoch: 0, nowMs: NOW_MS });
 
-function pageOf(room: ShownRoom, tasks: readonly Task[] = []): PageModel {
-  const jobs = jobViews({
+function jobsOf(room: ShownRoom, tasks: readonly Task[]): ShownJob[] {
+  return jobViews({
     list: room.list,
     self: INFO.owner,
     tasks,
@@ -29,8 +31,19 @@ function pageOf(room: ShownRoom, tasks: readonly Task[] = []): PageModel {
     runId: (id) => id,
     nextStep: (one) => nextStep(one, roomFacts([], tasks)),
     partialResults: () => undefined,
-  });
-  return pageModelOf(room, jobs.map(shownJob), NOW_MS);
+  }).map(shownJob);
+}
+
+function pageOf(room: ShownRoom, tasks: readonly Task[] = []): PageModel {
+  return pageModelOf(room, jobsOf(room, tasks), NOW_MS);
+}
+
+function detailOf(one: Task): PageDetail {
+  const [job] = jobsOf(EMPTY_ROOM, [one]);
+  ok(job);
+  const rights = { mayReadAllLogs: false, mayAct: true };
+  const facts = { room: EMPTY_ROOM, description: undefined, downloads: new Map(), nowMs: NOW_MS };
+  return pageDetailOf(job, { ...facts, ...rights });
 }
 
 function requestOf(id: string, client: string, ticket: number): Waiting {
@@ -90,6 +103,18 @@ Deno.test("a training that was stopped says so, also once its worker has left", 
     return pageOf(EMPTY_ROOM, [task({ runs }, { kind: "train" })]).jobs[0]?.progress;
   });
   deepEqual(texts, ["Stopped early", ""]);
+});
+
+Deno.test("a cancelled training has previews only if it has run", () => {
+  const sources = [[], [run(1, "cancelled")]].flatMap((runs) =>
+    detailOf(task({ runs, request: "cancel" }, { kind: "train" })).sources
+  );
+  deepEqual(sources.map(({ hasPreviews }) => hasPreviews), [false, true]);
+});
+
+Deno.test("the page of a stopped prediction says how to complete it", () => {
+  const end = { state: "succeeded", at_ms: 0, stopped_early: true } as const;
+  match(detailOf(task({ runs: [run(1, undefined, { end })] })).causes.join(), /--resume/);
 });
 
 Deno.test("the figures of a stopped prediction count the frames that were requested", () => {

@@ -43,9 +43,10 @@ export function metricsLines(all: readonly ModelMetrics[]): string[] {
       ? block(`the test labels ${validationText(undefined, test.files)}`, test, test.missed_files)
       : [];
     if (first.validation_set === null) {
-      return [`No metrics for ${name}. ${MISSING[first.missing_reason ?? "unknown"]}`, ...tested];
+      const { missing_reason: reason = "unknown", validation_overlap: overlap } = first;
+      const why = reason === "validation_overlap" ? overlapWarning(overlap) : MISSING[reason];
+      return [`No metrics for ${name}. ${why}`, ...tested];
     }
-    const warning = overlapWarning(first.validation_overlap);
     return [
       ...sets.flatMap((set) =>
         block(framesText(set, sets), { ...set, frames: set.validation_frames })
@@ -53,7 +54,6 @@ export function metricsLines(all: readonly ModelMetrics[]): string[] {
       ...total
         ? block("all its validation frames", withoutParts(total, sets), missedSetNames(sets))
         : [],
-      ...warning === undefined ? [] : [`  Warning: ${warning}`],
       ...tested,
     ];
   });

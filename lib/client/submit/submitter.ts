@@ -263,6 +263,7 @@ export class JobSubmitter {
         this.taskIds.push(entry.id);
         this.#numbers++;
       }
+      if (this.plan.videos === undefined) this.plan.lock?.[Symbol.dispose]();
     };
     try {
       if (first.entry.id === this.jobId) {

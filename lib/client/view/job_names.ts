@@ -56,7 +56,7 @@ export function predictionTitle(
  *
  * @param subfolder That of the first video. A recursive batch may have all its videos in one.
  */
-export function batchFolderName(
+function batchFolderName(
   paths: readonly string[],
   subfolder: string | undefined,
 ): string | undefined {

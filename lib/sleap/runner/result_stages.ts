@@ -3,6 +3,7 @@
  * sleap-nn's Python, whose sleap-io supports every SLEAP format.
  */
 
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { type ExportFormat, exportLoss, isRendered, isTableFormat } from "./prediction_export.ts";
 import { OUTCOMES_NAME, WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
@@ -20,6 +21,8 @@ import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** A job's post-processing options. */
 interface ResultOptions {
+  readonly kind?: string | undefined;
+  readonly predict?: boolean | undefined;
   readonly package?: string;
   readonly video_index?: number | undefined;
   readonly frame_filter?: string | undefined;
@@ -28,7 +31,8 @@ interface ResultOptions {
 }
 
 /**
- * Returns the stages that follow a prediction or training. If one fails, the results are still delivered.
+ * Returns the stages that follow a prediction or training. If an export fails, the results are still
+ * delivered.
  *
  * @param input The manifest path of the file to export in place of the job's predictions.
  */
@@ -49,10 +53,13 @@ export function resultStages(
     ...common,
     title: RESTORING_TITLE,
     command: pythonCommand(python, orderArgs("restore_videos", { folder: output })),
-    optional: {
-      loss: "The predictions refer to the extracted frames instead of the videos",
-      warnings,
-      scratch: predictions.replace(/slp$/, "restored.slp"),
+    isCleanup: true,
+    // A model is useful with any paths, but predictions would name a package that gets deleted.
+    ...!kindTraits(spec.kind).predicts && spec.predict !== true && {
+      optional: {
+        loss: "The model's labels refer to the extracted frames instead of the videos",
+        scratch: predictions.replace(/slp$/, "restored.slp"),
+      },
     },
   };
   // Pictures and times are those of the frames that the prediction has read; see `follows_labels`.

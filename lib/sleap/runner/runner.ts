@@ -40,7 +40,7 @@ export interface Stage {
   readonly reuse?: { readonly role: "model" | "results"; readonly obstacle?: string | undefined };
   /** Set on a first stage if this command can run it and all the others. */
   readonly wholeJob?: RunnerCommand;
-  /** Whether it also runs after a failed or stopped stage. Its own failure is only a warning. */
+  /** Whether it also runs after a failed or stopped stage. Unless it is optional, its failure fails the job. */
   readonly isCleanup?: boolean;
   /** Whether it never uses a GPU. A run releases its GPU once only such stages remain. */
   readonly isCpuOnly?: boolean;

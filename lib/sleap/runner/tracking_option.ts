@@ -382,18 +382,10 @@ export function optionFields(values: PredictionValues): Record<string, unknown> 
   );
 }
 
-/**
- * Converts options to arguments, in table order. For the classic tracker, `max_tracks` implies
- * `local_queues`: up to 0.3.0, sleap-nn silently ignores it otherwise, and newer versions choose the
- * same method. The other trackers refuse any method.
- */
+/** Converts options to arguments, in table order. */
 export function trackingOptionArgs(options: TrackerSettings): string[] {
-  const { max_tracks, tracker = "classic" } = options;
-  const wanted = max_tracks === undefined || tracker !== "classic"
-    ? options
-    : { ...options, candidates_method: "local_queues" };
   return [...OPTION_KINDS.keys()].flatMap((name) => {
-    const value = wanted[name];
+    const value = options[name];
     if (value === undefined) return [];
     if (OPTION_KINDS.get(name) === "pairs") {
       return String(value).split(" ").flatMap((pair) => [`--${name}`, pair]);

@@ -92,9 +92,8 @@ export interface PageJob {
   readonly state: StateLabel;
   /** Whether any of its videos is known to have a quality flag. */
   readonly isFlagged: boolean;
-  /** How many of its videos or models run, and how many are queued. Any other job counts as one. */
+  /** How many of its videos or models run. Any other job counts as one. */
   readonly running: number;
-  readonly queued: number;
   /** Whether it is queued or running. */
   readonly isActive: boolean;
   readonly endedAtMs: number | null;

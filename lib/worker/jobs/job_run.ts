@@ -444,7 +444,7 @@ export class JobRun {
     return WORKER_STOPPED;
   }
 
-  async #judge(end: RunEnd, spec: JobSpec): Promise<Verdict> {
+  async #judge(end: RunEnd, spec: JobSpec): Promise<Verdict | undefined> {
     // Read from disk, since the request may predate a restart of the worker.
     const request = await this.#folder.run.stopRequest();
     if (request !== "cancel" && await outlastHiccup(() => hasLostNames(this.#folder))) {
@@ -476,8 +476,14 @@ export class JobRun {
     }
     let fault: ChangedInputs | undefined;
     try {
-      if (judged.type !== "cancelled") fault = await changedInputsFault(this.#folder);
+      const isWaiting = () =>
+        !this.#isLeft && this.#stopRequest !== "cancel" && this.#stopRequest !== "quit";
+      const waiter = { isWaiting, remarked: this.#options.handlers.remarked };
+      if (judged.type !== "cancelled") fault = await changedInputsFault(this.#folder, waiter);
     } catch (error) {
+      if (this.#stopRequest === "cancel") return { type: "cancelled" };
+      // The worker's next start checks again.
+      if (this.#isLeft) return undefined;
       const reason = `Cannot check the job's inputs for changes: ${diskErrorMessage(error)}`;
       if (judged.type === "finished") return this.#lost(reason);
       this.#options.handlers.warned(reason);

@@ -5,10 +5,16 @@ import type { Log } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { Executables, InstalledProgram } from "../../sleap/runner/runner_command.ts";
 import { PLAIN_TRAINER_VARIABLE } from "../../sleap/runner/sleap_nn_program.ts";
-import { isSupported, OLDEST_SUPPORTED } from "../../sleap/runner/sleap_nn_version.ts";
+import {
+  compareVersions,
+  isSupported,
+  OLDEST_SUPPORTED,
+} from "../../sleap/runner/sleap_nn_version.ts";
 import { rankInstallations } from "../../sleap/runner/trainer_choice.ts";
+import { SAFE_TORCH } from "../core/torch_build.ts";
 import { type LaunchOptions, launchTrainer } from "./trainer_launch.ts";
 import { programHead } from "./trainer_python.ts";
+import { installedPackages, packagesIn } from "./trainer_version.ts";
 import { unwrapTrainer } from "./wrapper_script.ts";
 
 const INSTALL_ADVICE = "Run `sleap-rtc trainer install`, and start the worker without --sleap-nn.";
@@ -44,7 +50,7 @@ export async function usableTrainers(
     const verdict = await examine(found, { ...options, log, mayBePlain });
     if (search.signal.aborted) return undefined;
     if ("refusal" in verdict) refusals.push(verdict.refusal);
-    else usable.push(verdict.trainer);
+    else usable.push(await withUnsafeTorch(verdict.trainer));
   }
   if (usable.length === 0 && refusals.length > 0) throw new UsageError(refusals.join(" "));
   for (const refusal of refusals) log.write("warning", `One trainer gets no jobs. ${refusal}`);
@@ -86,6 +92,16 @@ async function examine(
   const { version = found.version } = launch;
   const isReported = version !== undefined && version !== found.version;
   return judgeVersion({ ...found, ...isReported && { version, isVersionReported: true } }, true);
+}
+
+async function withUnsafeTorch(trainer: InstalledProgram): Promise<InstalledProgram> {
+  const { path, packageFolder, python } = trainer;
+  if (python === undefined) return trainer;
+  const torches = packageFolder === undefined
+    ? await installedPackages(path, "torch")
+    : await packagesIn(packageFolder, "torch");
+  const unsafe = torches.find(({ version }) => compareVersions(version, SAFE_TORCH) < 0);
+  return unsafe === undefined ? trainer : { ...trainer, unsafeTorch: unsafe.version };
 }
 
 function judgeVersion(trainer: InstalledProgram, mayBeUnknown: boolean): Verdict {

@@ -204,7 +204,10 @@ export const COMMAND_OUTPUT = {
       flags: ["list or null", "The file's quality flags. Null if it was not measured."],
       warnings: ["list", "Differences between its tables and the file"],
       frames: ["object", "The `tracked` and `total` numbers of frames, each null if unknown"],
-      times: ["text or null", "The source of `time_s`: `video`, or `assumed` for an even rate"],
+      times: [
+        "text or null",
+        "`video` if `time_s` has the video's timestamps, or null if it is empty",
+      ],
       problem: [
         "text or null",
         "Why it has no current table, as in the [index](tables.md#the-index)",

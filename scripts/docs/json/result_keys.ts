@@ -170,7 +170,10 @@ export const RESULTS = {
       video: ["text", "The input. For labels with several videos, the video's name follows."],
       file: ["text or null", "Its predictions, if they are on this computer"],
       unmeasured: ["text or null", "Why it has no figures"],
-      frames_expected: ["number or null", "The requested frames, according to the video's header"],
+      frames_expected: [
+        "number or null",
+        "The requested frames that the video should have, without dropped ones",
+      ],
       frames_read: ["number or null", "The frames that were predicted on"],
       animals_per_frame: ["number or null", "The median of the frames that have any animal"],
       missing_points: ["number or null", "The share of body parts that were not found"],

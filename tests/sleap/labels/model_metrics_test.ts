@@ -267,5 +267,5 @@ Deno.test("model metrics: missing ones are explained by the trainer's version", 
   match((await read(MODEL)).lines.join(), /It found no animals in its validation frames/);
   const old = MODEL["m/training_config.yaml"].replace(/^(sleap_nn_version:).*/m, "$1 0.3.1");
   const { lines } = await read({ ...MODEL, "m/training_config.yaml": old });
-  match(lines.join(), /needs sleap-nn 0\.3\.2 or newer/);
+  match(lines.join(), /a sleap-nn before 0\.3\.2/);
 });

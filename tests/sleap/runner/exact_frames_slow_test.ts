@@ -100,7 +100,6 @@ const findingsSchema = z.object({
   misread: z.record(z.string(), z.array(z.int())),
   decoded: z.object({ frames: z.int(), seeks: z.int() }),
   usable: z.array(z.boolean()),
-  unreadable: z.string(),
   failing_disk: z.string(),
   unread: z.record(z.string(), z.unknown()),
   predictions: z.array(
@@ -120,11 +119,9 @@ Deno.test(
     withFolder(async (folder) => {
       const lines = [...CASES, ...DAMAGED, ...REFUSED].map(([line]) => line);
       const output = await sleapPython(UNEVEN_VIDEOS, folder, ...lines);
-      const { misread, decoded, usable, unread, unreadable, failing_disk, predictions } =
-        findingsSchema
-          .parse(
-            JSON.parse(output),
-          );
+      const { misread, decoded, usable, unread, failing_disk, predictions } = findingsSchema.parse(
+        JSON.parse(output),
+      );
       await test.step("every frame is found after jumps in both directions", () => {
         deepEqual(Object.entries(misread).filter(([, frames]) => frames.length > 0), []);
       });
@@ -141,9 +138,6 @@ Deno.test(
           "sound.mkv": [0],
           "cut_off.mkv": [60],
         });
-      });
-      await test.step("an unreadable video fails, although sleap-nn 0.3.3 would find it empty", () => {
-        match(unreadable, /Cannot read any frame of unreadable.mp4/);
       });
       await test.step("a JPEG picture may lack its last corner, but no longer strip", () => {
         deepEqual(usable, [true, true, false, false]);

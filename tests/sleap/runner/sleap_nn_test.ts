@@ -182,6 +182,9 @@ Deno.test("results on a package made for the job get their video paths back, usi
   for (const [spec, titles] of jobs) {
     const stages = stagesOf(runnerJobOf(spec), PATHS, executables);
     match(stages.map(({ title }) => title).join(), titles);
+    const restoring = stages.find(({ title }) => title === "Restoring the video paths");
+    equal(restoring?.isCleanup, true, "A stop must not skip it");
+    equal(restoring.optional === undefined, titles.source.includes("Predicting"));
   }
   equal(runnerJobOf({ ...TRACK, ...wish }).refusal(executables), undefined);
   match(

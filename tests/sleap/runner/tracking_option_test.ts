@@ -12,12 +12,10 @@ import {
   trackingOptionArgs,
 } from "../../../lib/sleap/runner/tracking_option.ts";
 
-const LIMITED = ["--max_tracks", "2", "--candidates_method", "local_queues"];
 const cases: [what: string, options: TrackerSettings, args: string[]][] = [
   ["none", {}, []],
   ["identities", { tracking: true }, ["--tracking"]],
-  ["at most two", { max_tracks: 2, tracking: true }, ["--tracking", ...LIMITED]],
-  ["at most two, by another way", { max_tracks: 2, candidates_method: "fixed_window" }, LIMITED],
+  ["at most two", { max_tracks: 2, tracking: true }, ["--tracking", "--max_tracks", "2"]],
   ["at most two, with a tracker that refuses a method", { max_tracks: 2, tracker: "sort" }, [
     "--max_tracks",
     "2",

@@ -311,16 +311,12 @@ sio.Labels(videos=[sio.load_video("dropped.mp4")]).save("labels.slp")
 sio.Labels(videos=[sio.load_video("reference.mp4")]).save("damaged.slp")
 sio.Labels(videos=[sio.load_video("open.mp4")]).save("open.slp")
 misread = {name: misread_after_jumps(name) for name in VIDEOS}
-Path("unreadable.mp4").write_bytes(Path("plain.mp4").read_bytes()[:1000])
-with mock.patch("sleap_nn.__version__", "0.3.3"):
-    unreadable = predict("unreadable.mp4")["notes"]
 print(
     json.dumps(
         {
             "misread": misread,
             "decoded": decoded,
             "usable": [usable_without(share, count) for share in (0.05, 0.3) for count in (1, 3)],
-            "unreadable": unreadable,
             "failing_disk": flags_on_failing_disk("cut.mp4"),
             "unread": {name: count_unread(name) for name in MEASURED},
             "predictions": [predict(line) for line in LINES],

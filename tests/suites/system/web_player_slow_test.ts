@@ -263,7 +263,7 @@ Deno.test({
         "day1",
       ];
       await lab.start(track, ann).exited(HANG_MS);
-      const labels = ["track", LONG_NAME, "--model", stage.results];
+      const labels = ["track", LONG_NAME, "--video-index", "0", "--model", stage.results];
       await endsWith(lab.start(labels, ann), 0, HANG_MS);
       const share = (env: Record<string, string>, port = sparePort()) =>
         startDashboard(stage, ["--share", "--host", "127.0.0.1", "--port", String(port)], env);

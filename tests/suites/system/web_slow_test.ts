@@ -333,7 +333,10 @@ Deno.test({
         await page.goBack();
         await openVideo("flies.mp4");
         await browser.sees("Predictions", "Frame 0 of 100, 3 animals");
-        await browser.sees("Predictions", "The video has 8 frames, but SLEAP counted 100");
+        await browser.sees(
+          "Predictions",
+          "The video has 8 frames, but the predictions are for 100",
+        );
       });
 
       deepEqual(browser.complaints, []);

@@ -48,7 +48,8 @@ function namesOf(versions: readonly string[]): string[] {
 }
 
 function torchesOf(system: WheelSystem): string[] {
-  const sources = buildsFor(system).flatMap((build) => torchSources(system, build).slice(0, 1));
+  const sources = buildsFor(system).flatMap((build) => torchSources(system, build))
+    .filter(({ requirement }) => !requirement.includes("+"));
   return [...new Set(sources.map(({ requirement }) => requirement))];
 }
 

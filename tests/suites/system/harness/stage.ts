@@ -19,6 +19,7 @@ import { eventually, HANG_MS } from "./condition.ts";
 import { processesOf } from "./process_table.ts";
 import { allowOtherComputers } from "./sandbox_consent.ts";
 import { BIN } from "./tested_program.ts";
+import { metricsTokenArgs } from "../../../support/server_metrics.ts";
 
 /** Options of a stage. By default it runs the tested program on loopback. */
 export interface StageOptions extends LabOverrides {
@@ -49,7 +50,8 @@ export class Stage implements AsyncDisposable {
     const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-e2e-" });
     try {
       await allowOtherComputers(join(folder, "home"));
-      return new Stage(folder, await Lab.open(folder, rtc, bin && resolve(bin), surroundings));
+      const overrides = { ...surroundings, serverArgs: metricsTokenArgs(folder) };
+      return new Stage(folder, await Lab.open(folder, rtc, bin && resolve(bin), overrides));
     } catch (error) {
       await Deno.remove(folder, { recursive: true });
       throw error;
