@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { Metrics } from "../../../signaling/metrics/metrics.ts";
-import { AppWorld, METRICS_TOKEN } from "../app_world.ts";
+import { METRICS_TOKEN } from "../../support/server_metrics.ts";
+import { AppWorld } from "../app_world.ts";
 
 const LIVE = {
   rooms: 4,
