@@ -8,7 +8,7 @@ import type { FileGroup, RequestInfo } from "../results/provenance.ts";
 import { infoIfPresent, pathKind } from "../os/folder_content.ts";
 import { fingerprintFile } from "../sleap/labels/fingerprint.ts";
 import { seekNumbers } from "../sleap/labels/review/seek_numbers.ts";
-import { parseTimeline } from "../sleap/labels/videos/frame_timeline.ts";
+import { parseVideoTimeline } from "../sleap/labels/videos/frame_timeline.ts";
 
 const PLAYABLE = videoPattern("playable");
 const LABELS = /\.slp$/i;
@@ -66,7 +66,7 @@ export async function withFrameCount(
   video: PlayedVideo,
   { isCounted }: { readonly isCounted: boolean },
 ): Promise<PlayedVideo> {
-  const timeline = "path" in video ? await parseTimeline(video.path) : undefined;
+  const timeline = "path" in video ? await parseVideoTimeline(video.path) : undefined;
   if (timeline === undefined) return video;
   if (isCounted || seekNumbers(timeline) === undefined) {
     return { ...video, frames: timeline.times.length };

@@ -20,6 +20,7 @@ const CHILD_VARIABLES = [
     "PYTHON_PACKAGE",
     "RANK",
     "RESULTS",
+    "WRAPPER",
     "RESUME",
     "SELF_TEST",
     "SHORTCUTS_OFF",

@@ -9,7 +9,7 @@ import { unlessMissing } from "../../os/folder_content.ts";
 import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { type FrameTimeline, parseTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
+import { type FrameTimeline, parseVideoTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
 import { TABLES_WORK } from "../study/core/file_names.ts";
 import type { VideoClock } from "../study/core/ledger.ts";
 import type { FrameTimes } from "./combined_table.ts";
@@ -23,7 +23,7 @@ export async function readVideoClock(
   video: string,
   home: string,
 ): Promise<ReadResult<VideoClock | null>> {
-  const timeline = await parseTimeline(video).then(present, unknownAfter);
+  const timeline = await parseVideoTimeline(video).then(present, unknownAfter);
   if (timeline.state !== "present") return timeline;
   if (timeline.value === undefined) return present(null);
   const stated = timeline.value.rate;

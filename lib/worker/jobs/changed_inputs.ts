@@ -21,7 +21,7 @@ export const PATIENCE_MS = 5 * SECOND_MS;
  * The deadline for one file's status. Higher: a hung mount keeps a finished run's slot for longer;
  * lower: a share that comes back costs the whole run.
  */
-export const ANSWER_MS = HOUR_MS;
+export const INPUT_STATUS_MS = HOUR_MS;
 /** A file, because a run outlives a restart of its worker. */
 const VERSIONS_NAME = "linked_inputs.json";
 const versionsSchema = z.array(z.object({
@@ -93,7 +93,7 @@ export async function changedInputsFault(
     for (let waitedMs = PATIENCE_MS;; waitedMs += PATIENCE_MS) {
       const version = await withinOr(reading, PATIENCE_MS, null);
       if (version !== null) return version;
-      if (waitedMs >= ANSWER_MS || !waiter.isWaiting()) throw new Error("a disk is not responding");
+      if (waitedMs >= INPUT_STATUS_MS || !waiter.isWaiting()) throw new Error("a disk is not responding");
       if (!isSlow) {
         waiter.remarked(`Waiting for the disk of ${name}, to check that it is unchanged`);
       }

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import {
-  ANSWER_MS,
   changedInputsFault,
+  INPUT_STATUS_MS,
   PATIENCE_MS,
   recordInputVersions,
 } from "../../../lib/worker/jobs/changed_inputs.ts";
@@ -113,7 +113,7 @@ for (const isChanged of [false, true]) {
 }
 
 for (
-  const [what, ms, isWaiting] of [["its deadline", ANSWER_MS, true], [
+  const [what, ms, isWaiting] of [["its deadline", INPUT_STATUS_MS, true], [
     "a cancellation",
     PATIENCE_MS,
     false,

@@ -79,15 +79,31 @@ if __name__ == "__main__": cli()`,
   return { python, packages, program: await writeSleapNnProgram(python) };
 }
 
-Deno.test("a sleap-nn before 0.3.5 is refused, or left out beside a newer one", async () => {
-  const installed = (version: string) => ({ path: `/${version}`, python: "python", version });
-  for (const isPlain of [false, true]) {
-    await rejects(use([installed("0.3.4")], { isPlain }), refusal(/0\.3\.4.*trainer install/));
-  }
-  const { trainers, warnings } = await use([installed("0.3.4"), installed("0.3.5")]);
-  deepEqual(trainers, [installed("0.3.5")]);
-  match(warnings.join(), /is sleap-nn 0\.3\.4, but/);
-});
+/** Writes the files of an installation whose Python and version the search has already found. */
+async function found(folder: string, version: string, torch = "2.10.0") {
+  const path = join(folder, version, "bin/sleap-nn");
+  const packages = join(folder, version, "lib/python3.13/site-packages");
+  await write({ [path]: "", [`${packages}/torch-${torch}.dist-info/METADATA`]: "" });
+  return { path, python: "python", version };
+}
+
+Deno.test("a sleap-nn before 0.3.5 is refused, or left out beside a newer one", () =>
+  withFolder(async (folder) => {
+    const older = await found(folder, "0.3.4");
+    const newer = await found(folder, "0.3.5");
+    for (const isPlain of [false, true]) {
+      await rejects(use([older], { isPlain }), refusal(/0\.3\.4.*trainer install/));
+    }
+    const { trainers, warnings } = await use([older, newer]);
+    deepEqual(trainers, [newer]);
+    match(warnings.join(), /is sleap-nn 0\.3\.4, but/);
+  }));
+
+Deno.test("a PyTorch before 2.10 is noted", () =>
+  withFolder(async (folder) => {
+    const trainer = await found(folder, "0.3.5", "2.7.1");
+    deepEqual((await use([trainer])).trainers, [{ ...trainer, unsafeTorch: "2.7.1" }]);
+  }));
 
 Deno.test({
   name: "a wrapper script",

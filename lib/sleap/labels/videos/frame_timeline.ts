@@ -23,17 +23,17 @@ const MATROSKA_SIGNATURE = 0x1a45dfa3;
  * @throws If the file cannot be read.
  */
 export async function readTimeline(path: string): Promise<FrameTimeline | undefined> {
-  const timeline = await parseTimeline(path);
+  const timeline = await parseVideoTimeline(path);
   return timeline && timeline.rate > 0 && timeline.rate < Infinity ? timeline : undefined;
 }
 
 /** Returns only the times, which a Matroska file gives even if it states no frame rate. */
 export async function readFrameTimes(path: string): Promise<Float64Array<ArrayBuffer> | undefined> {
-  return (await parseTimeline(path))?.times;
+  return (await parseVideoTimeline(path))?.times;
 }
 
 /** Like {@linkcode readTimeline}, but `rate` may be zero, infinite or NaN. */
-export async function parseTimeline(path: string): Promise<FrameTimeline | undefined> {
+export async function parseVideoTimeline(path: string): Promise<FrameTimeline | undefined> {
   await using handle = await open(path);
   const file = new FileWindow(handle, (await handle.stat()).size);
   const head = await file.read(0, 12);
