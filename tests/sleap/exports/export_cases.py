@@ -10,7 +10,20 @@ import sleap_io as sio
 
 RANDOM = np.random.default_rng(1)
 ODD_NUMBERS = [0.0, -0.0, 3.0, 1e-4, 9.9e-5, 1e-7, 1e15, 1e16, -1.5e22, np.inf, np.nan, 0.1 + 0.2]
-ODD_NAMES = ["a,b", 'say "nan"', "two\nlines", " ", "", "möuse 鼠", "=1", "x],[y", "\r", "🐭", "ｍ"]
+# None begins like a formula, which we escape and sleap-io does not.
+ODD_NAMES = [
+    "a,b",
+    'say "nan"',
+    "two\nlines",
+    " ",
+    "",
+    "möuse 鼠",
+    "1=1",
+    "x],[y",
+    "a\r",
+    "🐭",
+    "ｍ",
+]
 
 
 def predictions(frames, tracks=(), parts=("tail", "Head", "ear.l"), length=None, odd=False):

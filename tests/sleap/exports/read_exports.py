@@ -150,7 +150,8 @@ class Study:
             for name in self.slots:
                 positions, scores = self.track_arrays(name, 1)
                 scores[np.isnan(positions[..., 0])] = np.nan
-                times = np.arange(self.length) / self.fps
+                # The video is gone, and its frame rate alone gives no times.
+                times = np.full(self.length, np.nan)
                 for at, part in enumerate(self.parts):
                     series = module[f"track={name}"].pose_estimation_series[part]
                     assert_array_equal(series.data[:], positions[:, at])
