@@ -18,8 +18,9 @@ const PACKED_PREDICTIONS_MAX = 10_000;
 /**
  * From the most to the least demanding. `opened`: the trainer only checks that the video exists, which
  * a package of the needed frames satisfies too. `optional`: it is read if this computer has it.
+ * `recorded`: it is not read, but the job's record identifies it, so that a study knows the poses' video.
  */
-const NEEDS = ["frames", "opened", "optional", "none"] as const;
+const NEEDS = ["frames", "opened", "optional", "recorded", "none"] as const;
 /** How much a job depends on a video. */
 export type Need = typeof NEEDS[number];
 
@@ -106,7 +107,8 @@ export function predictionSelection(prediction: unknown): FrameSelection {
       if (parsed.export_only && (usesPosesOnly || selected === 0)) {
         return selected > 0 && exportsRead("times", parsed) ? "optional" : "none";
       }
-      return usesPosesOnly || only === undefined && selected === 0 ? "none" : "frames";
+      if (only === undefined && selected === 0) return "none";
+      return usesPosesOnly ? "recorded" : "frames";
     },
     packed: ranges === undefined && only === undefined ? packed : undefined,
   };

@@ -41,7 +41,7 @@ export interface JobVideo extends LocalReference {
 /** The videos of a job. */
 export interface JobVideos {
   readonly videos: readonly JobVideo[];
-  /** Every video file on this computer that the job reads, whether or not it is uploaded. */
+  /** Every video file on this computer that the job reads or records, whether or not it is uploaded. */
   readonly sources: readonly string[];
   /** Sentences about the videos that are not where the labels say. */
   readonly videoNotes: readonly string[];
@@ -63,11 +63,14 @@ export async function findJobVideos(
   const sought = await seekVideos(uses, searchIn(bundle, search));
   const bundled = bundle.others.map(({ local }) => local);
   const videos: JobVideo[] = [];
+  const sources = new Set<string>();
   const notes = new Set<string>();
   for (const { match, rejected, unconfirmed, ...video } of sought) {
-    const isNeeded = video.isNeeded && (video.need !== "optional" || match !== undefined);
-    videos.push({ ...video, isNeeded, local: match?.paths });
-    if (!isNeeded) continue;
+    const isDispensable = video.need === "optional" || video.need === "recorded";
+    const isUsed = video.isNeeded && (!isDispensable || match !== undefined);
+    videos.push({ ...video, isNeeded: isUsed && video.need !== "recorded", local: match?.paths });
+    if (!isUsed) continue;
+    for (const path of match?.paths ?? []) sources.add(path);
     const { files: [first = ""], labels, labelsPath } = video;
     if (match !== undefined) {
       const [name = ""] = match.names;
@@ -104,7 +107,6 @@ export async function findJobVideos(
     notes.add([`${subject} was not found on this computer`, ...causes].join("; "));
   }
   requireConfirmed(sought, bundle.unpacked?.archive);
-  const sources = new Set(videos.flatMap(({ isNeeded, local = [] }) => isNeeded ? local : []));
   return { videos, sources: [...sources], videoNotes: [...notes] };
 }
 

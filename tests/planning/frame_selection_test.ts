@@ -25,7 +25,7 @@ const cases: [string, FrameSelection, string][] = [
   ["track", track({}), "frames frames none none"],
   ["one video", track({ video_index: 2 }), "none none frames none"],
   ["suggested frames", track({ frame_filter: "suggested" }), "none none frames none"],
-  ["identities only", track({ models: [] }), "none none none none"],
+  ["identities only", track({ models: [] }), "recorded recorded none none"],
   ["optical flow", track({ models: [], options: { use_flow: true } }), "frames frames none none"],
   ["a random split", train("user_instances_only: false"), "frames none none none"],
   ["validation labels", train("", true), "frames opened opened opened"],

@@ -4,7 +4,7 @@ import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { dirname, join, relative } from "node:path";
 import { withAcceptedVideos } from "../../lib/cli/job/video_question.ts";
 import { mapsOf } from "../../lib/cli/option/mount_option.ts";
-import { requireConfirmedBatch } from "../../lib/planning/tracking_request.ts";
+import { prepareTracking, requireConfirmedBatch } from "../../lib/planning/tracking_request.ts";
 import { prepareTraining } from "../../lib/planning/training_request.ts";
 import { UnconfirmedVideos } from "../../lib/planning/unconfirmed_videos.ts";
 import type { PathMap } from "../../lib/protocol/job/mount.ts";
@@ -68,6 +68,14 @@ for (const [what, stored, files, fewest] of guessed) {
       deepEqual(job.sources, files.map((file) => join(folder, file)));
     }));
 }
+
+Deno.test("tracking without a model records the video that it finds, and uploads none", () =>
+  withFolder(async (folder) => {
+    const { file } = await layOut(folder, { "poses.slp": ["here.mp4", "gone.mp4"] }, ["here.mp4"]);
+    await using job = await prepareTracking({ ...TRACKING, file, options: { tracking: true } });
+    deepEqual(job.sources, [join(folder, "here.mp4")]);
+    deepEqual(job.videos?.map(({ isNeeded }) => isNeeded), [false, false]);
+  }));
 
 Deno.test("a guess in an archive is accepted under the archive's name", () =>
   withFolder(async (folder) => {

@@ -30,7 +30,7 @@ for name, count in ("train", 24), ("val", 4), ("test", 6):
         red, blue = (230 * np.exp(-((x - a) ** 2 + (y - b) ** 2) / 12) for a, b in poses[-1])
         pictures.append((20 + np.stack([red, 0 * red, blue], axis=-1)).astype(np.uint8))
         cv2.imwrite(path, pictures[-1][..., ::-1])
-    paths.append(shutil.copy(paths[0], f"{name}/unlabelled.png"))
+    paths.append(shutil.copy(paths[0], f"{name}/{count:02}.png"))
     enlarge(Path(paths[-1]))
     video = sio.Video.from_filename([os.path.abspath(path) for path in paths], grayscale=False)
     frames = [sio.LabeledFrame(video, at, [sio.Instance.from_numpy(one, SKELETON)]) for at, one in enumerate(poses)]
