@@ -1,4 +1,4 @@
-"""Records what the driver answers to the program's queries, for the tests to replay."""
+"""Saves the driver's raw answers to the program's queries, without the card's UUID."""
 
 import ctypes
 import json

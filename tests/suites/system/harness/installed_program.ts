@@ -1,6 +1,6 @@
 /**
  * Runs the compiled program as on a fresh machine: in its own folder, with only `HOME` and `TMPDIR`
- * set.
+ * set, and the variable that allows a stand-in for sleap-nn.
  */
 
 import { join } from "node:path";
@@ -36,7 +36,10 @@ export class InstalledProgram {
   start(...args: string[]): Program {
     const program = new Program({
       bin: this.#bin,
-      within: ["/usr/bin/env", "-i", `HOME=${this.#home}`, `TMPDIR=${this.#temporary}`],
+      within: [
+        ...["/usr/bin/env", "-i", `HOME=${this.#home}`, `TMPDIR=${this.#temporary}`],
+        "SLEAP_RTC_PLAIN_TRAINER=1",
+      ],
       args,
       env: {},
       cwd: this.folder,
