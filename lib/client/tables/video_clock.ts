@@ -9,7 +9,10 @@ import { unlessMissing } from "../../os/folder_content.ts";
 import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { type FrameTimeline, parseVideoTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
+import {
+  type FrameTimeline,
+  parseVideoTimeline,
+} from "../../sleap/labels/videos/frame_timeline.ts";
 import { TABLES_WORK } from "../study/core/file_names.ts";
 import type { VideoClock } from "../study/core/ledger.ts";
 import type { FrameTimes } from "./combined_table.ts";

@@ -93,7 +93,9 @@ export async function changedInputsFault(
     for (let waitedMs = PATIENCE_MS;; waitedMs += PATIENCE_MS) {
       const version = await withinOr(reading, PATIENCE_MS, null);
       if (version !== null) return version;
-      if (waitedMs >= INPUT_STATUS_MS || !waiter.isWaiting()) throw new Error("a disk is not responding");
+      if (waitedMs >= INPUT_STATUS_MS || !waiter.isWaiting()) {
+        throw new Error("a disk is not responding");
+      }
       if (!isSlow) {
         waiter.remarked(`Waiting for the disk of ${name}, to check that it is unchanged`);
       }
