@@ -1,0 +1,3 @@
+# The labels of our own runners, which actionlint cannot know.
+self-hosted-runner:
+  labels: [gpu]
