@@ -50,6 +50,15 @@ export interface Stage {
   readonly model?: number;
   /** Set if it may be repeated with a smaller batch. */
   readonly retry?: BatchRetry;
+  /** Set if it predicts. */
+  readonly records?: StageRecords;
+}
+
+/** The file in which a prediction records its frames. A later attempt continues from it. */
+export interface StageRecords {
+  readonly path: string;
+  /** The arguments with which the stage's executable only saves the recorded frames, without a GPU. */
+  readonly salvage: readonly string[];
 }
 
 /** A file or folder that a job names among its inputs. */

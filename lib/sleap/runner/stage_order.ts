@@ -41,6 +41,7 @@ export const stageOrderSchema = z.object({
     outcomes: z.string().optional(),
     folder: z.string().optional(),
   }).optional(),
+  records: z.object({ path: z.string(), salvage: z.array(z.string()).readonly() }).optional(),
 });
 export type StageOrder = z.infer<typeof stageOrderSchema>;
 
@@ -157,7 +158,7 @@ export function orderArgs<Program extends keyof ProgramOrders>(
 
 /** Describes a stage to the process that runs it. */
 export function stageOrder(stage: Stage): StageOrder {
-  const { title, code, command, reuse, optional, retry } = stage;
+  const { title, code, command, reuse, optional, retry, records } = stage;
   return {
     title,
     announcement: code && announcement(title, code),
@@ -168,5 +169,6 @@ export function stageOrder(stage: Stage): StageOrder {
     reuse,
     optional,
     retry,
+    records,
   };
 }
