@@ -11,10 +11,9 @@ import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
 import { isLabels } from "../sleap/labels/training_package/signature.ts";
 import { FRAMES_CHECKPOINT_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";
-import { SHARD_RECORD, shardFolders } from "../sleap/runner/shard_command.ts";
-import { predictionOptionArgs } from "../sleap/runner/sleap_nn_command.ts";
+import { SHARD_DESCRIPTION, shardFolders } from "../sleap/runner/shard_files.ts";
 import { trackingSchema } from "../sleap/runner/sleap_nn_job.ts";
-import { flagPreventing, TRACKING_OPTIONS } from "../sleap/runner/tracking_option.ts";
+import { TRACKING_OPTIONS } from "../sleap/runner/tracking_option.ts";
 import { PREDICTIONS_NAME } from "../sleap/runner/training_field.ts";
 import type { JobPart } from "./job_part.ts";
 
@@ -69,8 +68,8 @@ export async function shardRequirement(job: ShardedJob): Promise<string | undefi
   if (spec.frames !== undefined && frameRanges(spec.frames).length > 1) {
     return "a single range in --frames";
   }
-  const other = flagPreventing("shards", predictionOptionArgs(spec));
-  if (other !== undefined) return `a job without the option ${other.slice(2)}`;
+  const other = Object.keys(spec.options ?? {}).find((name) => !(name in TRACKING_OPTIONS));
+  if (other !== undefined) return `a job without the option ${other}`;
   const types: (string | undefined)[] = [...job.published?.types ?? []];
   for (const model of job.published ? [] : spec.models) {
     const config = job.others?.find(({ path }) => path === `${model}/${TRAINING_CONFIG}`);
@@ -97,7 +96,8 @@ export function shardParts(spec: JobSpec, count: number): JobPart[] {
       .filter(([name]) => !TRACKING_OPTIONS[name]?.needsTracker),
   );
   const folders = shardFolders(count);
-  const files = [PREDICTIONS_NAME, SHARD_RECORD, WARNINGS_NAME, FRAMES_CHECKPOINT_NAME];
+  // A worker of 0.8.0 merges the predictions of such workers. Ours leave only records.
+  const files = [PREDICTIONS_NAME, SHARD_DESCRIPTION, WARNINGS_NAME, FRAMES_CHECKPOINT_NAME];
   return [
     ...folders.map((_, shard): JobPart => ({
       role: "shard",

@@ -12,6 +12,8 @@ import BEST_CHECKPOINT from "./sleap_rtc_worker/fixes/best_checkpoint.py" with {
 import CONTAINER_DAMAGE from "./sleap_rtc_worker/fixes/container_damage.py" with { type: "text" };
 import DAMAGED_SEEKS from "./sleap_rtc_worker/fixes/damaged_seeks.py" with { type: "text" };
 import EXACT_FRAMES from "./sleap_rtc_worker/fixes/exact_frames.py" with { type: "text" };
+import FRAME_CURSOR from "./sleap_rtc_worker/fixes/frame_cursor.py" with { type: "text" };
+import FRAME_DAMAGE from "./sleap_rtc_worker/fixes/frame_damage.py" with { type: "text" };
 import HDF5_AXES from "./sleap_rtc_worker/fixes/hdf5_axes.py" with { type: "text" };
 import HEAP_TRIMMING from "./sleap_rtc_worker/fixes/heap_trimming.py" with { type: "text" };
 import KEPT_LABELS from "./sleap_rtc_worker/fixes/kept_labels.py" with { type: "text" };
@@ -20,27 +22,20 @@ import NEGATIVE_CENTROIDS from "./sleap_rtc_worker/fixes/negative_centroids.py" 
   type: "text",
 };
 import ORDERED_VIDEOS from "./sleap_rtc_worker/fixes/ordered_videos.py" with { type: "text" };
+import REPLACED_READER from "./sleap_rtc_worker/fixes/replaced_reader.py" with { type: "text" };
 import VIDEO_DECODERS from "./sleap_rtc_worker/fixes/video_decoders.py" with { type: "text" };
 import VIDEO_DESCRIPTION from "./sleap_rtc_worker/fixes/video_description.py" with { type: "text" };
 import VIDEO_PACKETS from "./sleap_rtc_worker/fixes/video_packets.py" with { type: "text" };
 import HOOKS_INIT from "./sleap_rtc_worker/hooks/__init__.py" with { type: "text" };
-import BATCH_JOURNAL from "./sleap_rtc_worker/hooks/batch_journal.py" with { type: "text" };
-import BATCH_RECORDS from "./sleap_rtc_worker/hooks/batch_records.py" with { type: "text" };
 import EVALUATION_PROGRESS from "./sleap_rtc_worker/hooks/evaluation_progress.py" with {
   type: "text",
 };
 import LIVE_PROGRESS from "./sleap_rtc_worker/hooks/live_progress.py" with { type: "text" };
 import NAMED_ANIMALS from "./sleap_rtc_worker/hooks/named_animals.py" with { type: "text" };
-import PREDICTION_HOOK from "./sleap_rtc_worker/hooks/prediction_hook.py" with { type: "text" };
 import RESUMABLE_FIT from "./sleap_rtc_worker/hooks/resumable_fit.py" with { type: "text" };
-import RESUMABLE_PREDICTION from "./sleap_rtc_worker/hooks/resumable_prediction.py" with {
-  type: "text",
-};
 import SAVED_SETTINGS from "./sleap_rtc_worker/hooks/saved_settings.py" with { type: "text" };
 import START_VALUES from "./sleap_rtc_worker/hooks/start_values.py" with { type: "text" };
-import STOPPED_TRACKING from "./sleap_rtc_worker/hooks/stopped_tracking.py" with { type: "text" };
 import TRACKER_INPUT from "./sleap_rtc_worker/hooks/tracker_input.py" with { type: "text" };
-import TRACKING_HOOK from "./sleap_rtc_worker/hooks/tracking_hook.py" with { type: "text" };
 import TRAINING_HOOK from "./sleap_rtc_worker/hooks/training_hook.py" with { type: "text" };
 import TRIAL_NETWORK from "./sleap_rtc_worker/hooks/trial_network.py" with { type: "text" };
 import POSES_INIT from "./sleap_rtc_worker/poses/__init__.py" with { type: "text" };
@@ -48,12 +43,30 @@ import ARRAYS from "./sleap_rtc_worker/poses/arrays.py" with { type: "text" };
 import FLAT_TABLES from "./sleap_rtc_worker/poses/flat_tables.py" with { type: "text" };
 import POSE_TABLES from "./sleap_rtc_worker/poses/pose_tables.py" with { type: "text" };
 import SHOWN_POSES from "./sleap_rtc_worker/poses/shown_poses.py" with { type: "text" };
+import PREDICTION_INIT from "./sleap_rtc_worker/prediction/__init__.py" with { type: "text" };
+import CHECKPOINTS from "./sleap_rtc_worker/prediction/checkpoints.py" with { type: "text" };
+import DAMAGE_REPORT from "./sleap_rtc_worker/prediction/damage_report.py" with { type: "text" };
+import FOLLOWER from "./sleap_rtc_worker/prediction/follower.py" with { type: "text" };
+import FRAME_TABLES from "./sleap_rtc_worker/prediction/frame_tables.py" with { type: "text" };
+import JOB from "./sleap_rtc_worker/prediction/job.py" with { type: "text" };
+import LOOP from "./sleap_rtc_worker/prediction/loop.py" with { type: "text" };
+import MERGE from "./sleap_rtc_worker/prediction/merge.py" with { type: "text" };
+import MODEL from "./sleap_rtc_worker/prediction/model.py" with { type: "text" };
+import NETWORK from "./sleap_rtc_worker/prediction/network.py" with { type: "text" };
+import PICTURES from "./sleap_rtc_worker/prediction/pictures.py" with { type: "text" };
+import PLAIN_COMMAND from "./sleap_rtc_worker/prediction/plain_command.py" with { type: "text" };
+import POSE_FILTERS from "./sleap_rtc_worker/prediction/pose_filters.py" with { type: "text" };
+import RECORD_FORMAT from "./sleap_rtc_worker/prediction/record_format.py" with { type: "text" };
+import RECORDS from "./sleap_rtc_worker/prediction/records.py" with { type: "text" };
+import RESULT from "./sleap_rtc_worker/prediction/result.py" with { type: "text" };
+import RETRACKING from "./sleap_rtc_worker/prediction/retracking.py" with { type: "text" };
+import SETTINGS from "./sleap_rtc_worker/prediction/settings.py" with { type: "text" };
+import SHARD from "./sleap_rtc_worker/prediction/shard.py" with { type: "text" };
+import SOURCE from "./sleap_rtc_worker/prediction/source.py" with { type: "text" };
+import TRACKERS from "./sleap_rtc_worker/prediction/trackers.py" with { type: "text" };
 import PROGRAMS_INIT from "./sleap_rtc_worker/programs/__init__.py" with { type: "text" };
 import COMPILE_PACKAGE from "./sleap_rtc_worker/programs/compile_package.py" with { type: "text" };
 import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/programs/convert_legacy_config.py" with {
-  type: "text",
-};
-import EXACT_PREDICTION from "./sleap_rtc_worker/programs/exact_prediction.py" with {
   type: "text",
 };
 import EXPORT_PREDICTIONS from "./sleap_rtc_worker/programs/export_predictions.py" with {
@@ -63,22 +76,11 @@ import MEASURE_ACCURACY from "./sleap_rtc_worker/programs/measure_accuracy.py" w
   type: "text",
 };
 import MEASURE_QUALITY from "./sleap_rtc_worker/programs/measure_quality.py" with { type: "text" };
-import MERGE_SHARDS from "./sleap_rtc_worker/programs/merge_shards.py" with { type: "text" };
-import PREDICT_SHARD from "./sleap_rtc_worker/programs/predict_shard.py" with { type: "text" };
-import PREDICTION_ENTRY from "./sleap_rtc_worker/programs/prediction_entry.py" with {
-  type: "text",
-};
-import PREDICTION_FILTERS from "./sleap_rtc_worker/programs/prediction_filters.py" with {
-  type: "text",
-};
+import PREDICT from "./sleap_rtc_worker/programs/predict.py" with { type: "text" };
 import PREPARE_CACHES from "./sleap_rtc_worker/programs/prepare_caches.py" with { type: "text" };
 import RESTORE_VIDEOS from "./sleap_rtc_worker/programs/restore_videos.py" with { type: "text" };
 import SLEAP_NN_ENTRY from "./sleap_rtc_worker/programs/sleap_nn_entry.py" with { type: "text" };
 import SLEAP_RTC_RANK from "./sleap_rtc_worker/programs/sleap_rtc_rank.py" with { type: "text" };
-import SPOOLED_PREDICTION from "./sleap_rtc_worker/programs/spooled_prediction.py" with {
-  type: "text",
-};
-import TRACKING_ENTRY from "./sleap_rtc_worker/programs/tracking_entry.py" with { type: "text" };
 import WARM_CLIENT from "./sleap_rtc_worker/programs/warm_client.py" with { type: "text" };
 import WARM_SERVER from "./sleap_rtc_worker/programs/warm_server.py" with { type: "text" };
 import QUALITY_INIT from "./sleap_rtc_worker/quality/__init__.py" with { type: "text" };
@@ -104,21 +106,13 @@ import FRAME_PREPARATION from "./sleap_rtc_worker/shortcuts/frame_preparation.py
   type: "text",
 };
 import FRAME_SCORES from "./sleap_rtc_worker/shortcuts/frame_scores.py" with { type: "text" };
-import FRAME_TABLES from "./sleap_rtc_worker/shortcuts/frame_tables.py" with { type: "text" };
 import KEPT_MODEL from "./sleap_rtc_worker/shortcuts/kept_model.py" with { type: "text" };
 import POSE_LAYERS from "./sleap_rtc_worker/shortcuts/pose_layers.py" with { type: "text" };
-import PREDICTION_SPOOL from "./sleap_rtc_worker/shortcuts/prediction_spool.py" with {
-  type: "text",
-};
-import SHARD_FRAMES from "./sleap_rtc_worker/shortcuts/shard_frames.py" with { type: "text" };
 import SPARSE_TARGETS from "./sleap_rtc_worker/shortcuts/sparse_targets.py" with { type: "text" };
-import SPOOL_TRACKER from "./sleap_rtc_worker/shortcuts/spool_tracker.py" with { type: "text" };
-import SPOOL_WRITER from "./sleap_rtc_worker/shortcuts/spool_writer.py" with { type: "text" };
-import STREAMED_SAVING from "./sleap_rtc_worker/shortcuts/streamed_saving.py" with { type: "text" };
 import THREADED_MAP from "./sleap_rtc_worker/shortcuts/threaded_map.py" with { type: "text" };
-import TRACKING_FORKS from "./sleap_rtc_worker/shortcuts/tracking_forks.py" with { type: "text" };
 import STAGE_INIT from "./sleap_rtc_worker/stage/__init__.py" with { type: "text" };
 import ARGUMENTS from "./sleap_rtc_worker/stage/arguments.py" with { type: "text" };
+import FORKED_WORK from "./sleap_rtc_worker/stage/forked_work.py" with { type: "text" };
 import GPU_UNNEEDED from "./sleap_rtc_worker/stage/gpu_unneeded.py" with { type: "text" };
 import JOB_WARNINGS from "./sleap_rtc_worker/stage/job_warnings.py" with { type: "text" };
 import MEMORY_REQUEST from "./sleap_rtc_worker/stage/memory_request.py" with { type: "text" };
@@ -128,7 +122,6 @@ import PROGRAM_STATE from "./sleap_rtc_worker/stage/program_state.py" with { typ
 import PROGRESS from "./sleap_rtc_worker/stage/progress.py" with { type: "text" };
 import QUICK_EXIT from "./sleap_rtc_worker/stage/quick_exit.py" with { type: "text" };
 import REQUIRED_GPUS from "./sleap_rtc_worker/stage/required_gpus.py" with { type: "text" };
-import SHARD_RECORD from "./sleap_rtc_worker/stage/shard_record.py" with { type: "text" };
 import STAGE_ORDER from "./sleap_rtc_worker/stage/stage_order.py" with { type: "text" };
 import STAGE_OUTCOME from "./sleap_rtc_worker/stage/stage_outcome.py" with { type: "text" };
 import STOP_REQUEST from "./sleap_rtc_worker/stage/stop_request.py" with { type: "text" };
@@ -161,29 +154,26 @@ export const WORKER_FILES = {
   "fixes/container_damage.py": CONTAINER_DAMAGE,
   "fixes/damaged_seeks.py": DAMAGED_SEEKS,
   "fixes/exact_frames.py": EXACT_FRAMES,
+  "fixes/frame_cursor.py": FRAME_CURSOR,
+  "fixes/frame_damage.py": FRAME_DAMAGE,
   "fixes/hdf5_axes.py": HDF5_AXES,
   "fixes/heap_trimming.py": HEAP_TRIMMING,
   "fixes/kept_labels.py": KEPT_LABELS,
   "fixes/lost_colour.py": LOST_COLOUR,
   "fixes/negative_centroids.py": NEGATIVE_CENTROIDS,
   "fixes/ordered_videos.py": ORDERED_VIDEOS,
+  "fixes/replaced_reader.py": REPLACED_READER,
   "fixes/video_decoders.py": VIDEO_DECODERS,
   "fixes/video_description.py": VIDEO_DESCRIPTION,
   "fixes/video_packets.py": VIDEO_PACKETS,
   "hooks/__init__.py": HOOKS_INIT,
-  "hooks/batch_journal.py": BATCH_JOURNAL,
-  "hooks/batch_records.py": BATCH_RECORDS,
   "hooks/evaluation_progress.py": EVALUATION_PROGRESS,
   "hooks/live_progress.py": LIVE_PROGRESS,
   "hooks/named_animals.py": NAMED_ANIMALS,
-  "hooks/prediction_hook.py": PREDICTION_HOOK,
   "hooks/resumable_fit.py": RESUMABLE_FIT,
-  "hooks/resumable_prediction.py": RESUMABLE_PREDICTION,
   "hooks/saved_settings.py": SAVED_SETTINGS,
   "hooks/start_values.py": START_VALUES,
-  "hooks/stopped_tracking.py": STOPPED_TRACKING,
   "hooks/tracker_input.py": TRACKER_INPUT,
-  "hooks/tracking_hook.py": TRACKING_HOOK,
   "hooks/training_hook.py": TRAINING_HOOK,
   "hooks/trial_network.py": TRIAL_NETWORK,
   "poses/__init__.py": POSES_INIT,
@@ -191,23 +181,38 @@ export const WORKER_FILES = {
   "poses/flat_tables.py": FLAT_TABLES,
   "poses/pose_tables.py": POSE_TABLES,
   "poses/shown_poses.py": SHOWN_POSES,
+  "prediction/__init__.py": PREDICTION_INIT,
+  "prediction/checkpoints.py": CHECKPOINTS,
+  "prediction/damage_report.py": DAMAGE_REPORT,
+  "prediction/follower.py": FOLLOWER,
+  "prediction/frame_tables.py": FRAME_TABLES,
+  "prediction/job.py": JOB,
+  "prediction/loop.py": LOOP,
+  "prediction/merge.py": MERGE,
+  "prediction/model.py": MODEL,
+  "prediction/network.py": NETWORK,
+  "prediction/pictures.py": PICTURES,
+  "prediction/plain_command.py": PLAIN_COMMAND,
+  "prediction/pose_filters.py": POSE_FILTERS,
+  "prediction/record_format.py": RECORD_FORMAT,
+  "prediction/records.py": RECORDS,
+  "prediction/result.py": RESULT,
+  "prediction/retracking.py": RETRACKING,
+  "prediction/settings.py": SETTINGS,
+  "prediction/shard.py": SHARD,
+  "prediction/source.py": SOURCE,
+  "prediction/trackers.py": TRACKERS,
   "programs/__init__.py": PROGRAMS_INIT,
   "programs/compile_package.py": COMPILE_PACKAGE,
   "programs/convert_legacy_config.py": CONVERT_LEGACY_CONFIG,
-  "programs/exact_prediction.py": EXACT_PREDICTION,
   "programs/export_predictions.py": EXPORT_PREDICTIONS,
   "programs/measure_accuracy.py": MEASURE_ACCURACY,
   "programs/measure_quality.py": MEASURE_QUALITY,
-  "programs/merge_shards.py": MERGE_SHARDS,
-  "programs/predict_shard.py": PREDICT_SHARD,
-  "programs/prediction_entry.py": PREDICTION_ENTRY,
-  "programs/prediction_filters.py": PREDICTION_FILTERS,
+  "programs/predict.py": PREDICT,
   "programs/prepare_caches.py": PREPARE_CACHES,
   "programs/restore_videos.py": RESTORE_VIDEOS,
   "programs/sleap_nn_entry.py": SLEAP_NN_ENTRY,
   "programs/sleap_rtc_rank.py": SLEAP_RTC_RANK,
-  "programs/spooled_prediction.py": SPOOLED_PREDICTION,
-  "programs/tracking_entry.py": TRACKING_ENTRY,
   "programs/warm_client.py": WARM_CLIENT,
   "programs/warm_server.py": WARM_SERVER,
   "quality/__init__.py": QUALITY_INIT,
@@ -231,19 +236,13 @@ export const WORKER_FILES = {
   "shortcuts/frame_cache.py": FRAME_CACHE,
   "shortcuts/frame_preparation.py": FRAME_PREPARATION,
   "shortcuts/frame_scores.py": FRAME_SCORES,
-  "shortcuts/frame_tables.py": FRAME_TABLES,
   "shortcuts/kept_model.py": KEPT_MODEL,
   "shortcuts/pose_layers.py": POSE_LAYERS,
-  "shortcuts/prediction_spool.py": PREDICTION_SPOOL,
-  "shortcuts/shard_frames.py": SHARD_FRAMES,
   "shortcuts/sparse_targets.py": SPARSE_TARGETS,
-  "shortcuts/spool_tracker.py": SPOOL_TRACKER,
-  "shortcuts/spool_writer.py": SPOOL_WRITER,
-  "shortcuts/streamed_saving.py": STREAMED_SAVING,
   "shortcuts/threaded_map.py": THREADED_MAP,
-  "shortcuts/tracking_forks.py": TRACKING_FORKS,
   "stage/__init__.py": STAGE_INIT,
   "stage/arguments.py": ARGUMENTS,
+  "stage/forked_work.py": FORKED_WORK,
   "stage/gpu_unneeded.py": GPU_UNNEEDED,
   "stage/job_warnings.py": JOB_WARNINGS,
   "stage/memory_request.py": MEMORY_REQUEST,
@@ -253,7 +252,6 @@ export const WORKER_FILES = {
   "stage/progress.py": PROGRESS,
   "stage/quick_exit.py": QUICK_EXIT,
   "stage/required_gpus.py": REQUIRED_GPUS,
-  "stage/shard_record.py": SHARD_RECORD,
   "stage/stage_order.py": STAGE_ORDER,
   "stage/stage_outcome.py": STAGE_OUTCOME,
   "stage/stop_request.py": STOP_REQUEST,

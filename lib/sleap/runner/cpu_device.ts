@@ -6,7 +6,7 @@
 const ACCELERATOR = "++trainer_config.trainer_accelerator=";
 
 /** The options of a prediction on the CPU. */
-export const CPU_PREDICTION_ARGS = ["--device", "cpu"] as const;
+const CPU_PREDICTION_ARGS = ["--device", "cpu"] as const;
 
 /** Changes the arguments of a training or prediction so that it runs on the CPU. */
 export function withCpuDevice(args: readonly string[]): string[] {

@@ -3,9 +3,6 @@
 /** The variable with the number of GPUs that a job was given. `required_gpus.py` checks them. */
 export const GPUS_VARIABLE = "SLEAP_RTC_GPUS";
 
-/** The variable with the number of cores that a job may use for each of its GPUs. */
-export const CORES_VARIABLE = "SLEAP_RTC_CORES";
-
 /** Set in the self-test, in which `required_gpus.py` also multiplies matrices on the GPU. */
 export const SELF_TEST_VARIABLE = "SLEAP_RTC_SELF_TEST";
 
@@ -15,12 +12,12 @@ export const TRIAL_MODEL_VARIABLE = "SLEAP_RTC_TRIAL_MODEL";
 /** The error of a job whose trainer has ignored its GPU. `required_gpus.py` begins its own alike. */
 export const CPU_FALLBACK = "PyTorch cannot use the job's GPU: sleap-nn chose the CPU";
 
-/** The lines of a training, of `predict`, and of `merge_shards.py`. */
+/** The lines of a training, of `predict`, of `kept_model.py` and of `merge.py`. */
 const NAMES_DEVICE = new RegExp(
   [
     /Training on ([a-z]{1,16})(?::\d+)? accelerator/,
     /Loaded inference model \|.*? device=([a-z]{1,16})/,
-    /^Shards were predicted on ([a-z]{1,16})/,
+    /^(?:Reusing the loaded model|Shards were predicted) on ([a-z]{1,16})/,
   ].map(({ source }) => source).join("|"),
 );
 

@@ -40,10 +40,10 @@ export function repetitionNotice(spec: TrackingRequest, frames: number): string 
     "which may take more than five minutes";
 }
 
-/** A later sleap-nn may lack what the hooks need. The program then reports its work without a count. */
+/** An embedding model runs in sleap-nn's own command, so the program reports its work without a count. */
 export function uncountedObstacle({ phase, done }: PhaseCount): string | undefined {
   const isUncounted = (phase === "predicting" || phase === "tracking") && done === undefined;
-  return isUncounted ? "its version of sleap-nn cannot end early" : undefined;
+  return isUncounted ? "sleap-nn cannot end an embedding model early" : undefined;
 }
 
 function obstacleOf(

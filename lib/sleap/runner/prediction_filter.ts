@@ -4,7 +4,7 @@ import { z } from "zod";
 import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { enabledAmong } from "./option_group.ts";
 
-/** The options that turn a filter of `prediction_filters.py` on, unless they are 0. */
+/** The options that turn a filter of `pose_filters.py` on, unless they are 0. */
 const FILTERS = [
   "filter_overlapping",
   "filter_min_visible_nodes",

@@ -82,6 +82,8 @@ export function isAccuracyFile(path: string): boolean {
 export const TRACKER_INPUT_NAME = ".tracker-input";
 /** The same for `survey_file.py`. */
 export const SURVEY_NAME = ".picture-survey";
+/** What `result.py` leaves in the output if it is killed while it saves. */
+export const UNFINISHED_NAME = ".unfinished.slp";
 /** The codes of the warnings, which the worker takes out of the output and reports. */
 export const OUTCOMES_NAME = ".stage-outcomes";
 /** What `output_transit.py` leaves in the output if it is killed. */

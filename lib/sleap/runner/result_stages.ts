@@ -62,7 +62,7 @@ export function resultStages(
       },
     },
   };
-  // Pictures and times are those of the frames that the prediction has read; see `follows_labels`.
+  // Pictures and times are those of the frames that the prediction has read; see `Settings.follows_labels`.
   const isCounted = !spec.package?.endsWith(".slp") ||
     (spec.video_index !== undefined && spec.frame_filter === undefined);
   const reading = isCounted ? "count" : "seek";

@@ -36,8 +36,8 @@ export interface Stage {
   /** Accompanies the title in the job's log, if clients act on it. */
   readonly code?: StageCode;
   readonly command: RunnerCommand;
-  /** The fork that it may share with a batch's other tasks, unless the flag `obstacle` prevents it. */
-  readonly reuse?: { readonly role: "model" | "results"; readonly obstacle?: string | undefined };
+  /** The fork that it may share with a batch's other tasks. */
+  readonly reuse?: { readonly role: "model" | "results" };
   /** Set on a first stage if this command can run it and all the others. */
   readonly wholeJob?: RunnerCommand;
   /** Whether it also runs after a failed or stopped stage. Unless it is optional, its failure fails the job. */

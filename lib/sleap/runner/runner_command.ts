@@ -13,6 +13,8 @@ export interface RunnerPaths {
   readonly texts: string;
   /** A JSON file of pairs: a path on this worker, and the owner's path for the same file. */
   readonly names: string;
+  /** The SHA-256 of uploaded weights, by their paths on this worker. */
+  readonly digests?: Readonly<Record<string, string>>;
 }
 
 /** An installed program that a runner needs. Its paths are absolute. */

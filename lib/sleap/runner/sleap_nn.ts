@@ -8,10 +8,15 @@ import { deviceIn } from "./job_device.ts";
 import { keptFramesOf, repetitionNotice } from "./kept_frames.ts";
 import { filtersPredictions } from "./prediction_filter.ts";
 import { qualityStages } from "./quality_stage.ts";
-import { PARTIAL_COPY_NAME, SURVEY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
+import {
+  PARTIAL_COPY_NAME,
+  SURVEY_NAME,
+  TRACKER_INPUT_NAME,
+  UNFINISHED_NAME,
+} from "./result_files.ts";
 import { resultNeeds, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob } from "./runner.ts";
-import { shardFolders, shardStage } from "./shard_command.ts";
+import { shardFolders } from "./shard_files.ts";
 import { DEFAULT_BATCH_SIZE } from "./sleap_nn_command.ts";
 import {
   type TrackingRequest,
@@ -20,12 +25,7 @@ import {
   trainingSchema,
 } from "./sleap_nn_job.ts";
 import { modelFolderName } from "./sleap_nn_models.ts";
-import {
-  predictionSettingsOf,
-  predictionStages,
-  predictionTexts,
-  tracksInParallel,
-} from "./sleap_nn_prediction.ts";
+import { predictionSettingsOf, predictionStages, predictionTexts } from "./sleap_nn_prediction.ts";
 import { SLEAP_NN_PROGRAM, trainerPythonOf } from "./sleap_nn_program.ts";
 import { pinRefusal, plainRefusal } from "./sleap_nn_refusal.ts";
 import { trainingRunnerJob } from "./sleap_nn_training.ts";
@@ -149,12 +149,6 @@ function trackingJob(spec: TrackingRequest): RunnerJob {
         ...resultStages(spec, paths, executables),
         ...qualityStages(spec, paths, python),
       ];
-      if (shards !== undefined) {
-        if (python === undefined) throw new Error("A plain trainer cannot predict shards");
-        const isSpooled = tracksInParallel(executables);
-        const shard = { ...spec, shards, isOnCpu: executables.hidesGpus, isSpooled };
-        return [shardStage(shard, paths, python), ...after];
-      }
       const models = spec.models.map((model) => paths.inputOf(model));
       const predictions = predictionStages(spec, models, paths, executables);
       return [...predictions, ...after];
@@ -169,7 +163,7 @@ function trackingJob(spec: TrackingRequest): RunnerJob {
     repetitionNotice: (frames) => repetitionNotice(spec, frames),
     isShard: shard !== undefined,
     needsCleanExit: true,
-    workFiles: [TRACKER_INPUT_NAME, SURVEY_NAME, PARTIAL_COPY_NAME],
+    workFiles: [TRACKER_INPUT_NAME, SURVEY_NAME, PARTIAL_COPY_NAME, UNFINISHED_NAME],
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }

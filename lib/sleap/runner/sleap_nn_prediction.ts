@@ -1,23 +1,27 @@
 /** Builds the stages in which sleap-nn predicts, after a training or by themselves. */
 
-import { FRAMES_FILE, framesFileText } from "./frame_selection.ts";
-import { filtersPredictions } from "./prediction_filter.ts";
-import { programArgs } from "./python_entry.ts";
+import { formatFrames, frameRanges } from "../../base/frames.ts";
+import { FRAMES_FILE } from "./frame_selection.ts";
+import { SHARD_STEP } from "./out_of_memory.ts";
+import { FRAMES_CHECKPOINT_NAME } from "./result_files.ts";
 import type { RunnerJob, Stage } from "./runner.ts";
 import type { Executables, RunnerPaths } from "./runner_command.ts";
-import { isShortcutOff } from "./shortcut.ts";
+import { shardFolders } from "./shard_files.ts";
 import {
+  DEFAULT_BATCH_SIZE,
   numberedName,
   predictionArgs,
+  predictionOptionArgs,
   predictionRetry,
   type PredictionSettings,
 } from "./sleap_nn_command.ts";
 import type { TrackingRequest, Training } from "./sleap_nn_job.ts";
-import { SLEAP_NN_PROGRAM, sleapNnCommand, trainerPythonOf } from "./sleap_nn_program.ts";
-import { canSpool } from "./sleap_nn_version.ts";
-import { orderArgs } from "./stage_order.ts";
+import { sleapNnCommand, trainerPythonOf } from "./sleap_nn_program.ts";
+import { orderArgs, type ProgramOrders } from "./stage_order.ts";
 import { PREDICTION_TITLE } from "./stage_title.ts";
-import { flagPreventing } from "./tracking_option.ts";
+import { PREDICTIONS_NAME } from "./training_field.ts";
+
+const PREDICTION_CODE = { code: "prediction" } as const;
 
 /** Returns the options of each prediction that a job makes. */
 export function predictionSettingsOf(spec: Training | TrackingRequest): PredictionSettings[] {
@@ -29,12 +33,11 @@ export function predictionSettingsOf(spec: Training | TrackingRequest): Predicti
 }
 
 export function predictionTexts(spec: Training | TrackingRequest): RunnerJob["texts"] {
-  return predictionSettingsOf(spec).flatMap(frameTexts);
-}
-
-function frameTexts({ frames }: PredictionSettings, index: number): RunnerJob["texts"] {
-  const text = framesFileText(frames);
-  return text === undefined ? [] : [{ name: numberedName(FRAMES_FILE, index), text }];
+  return predictionSettingsOf(spec).flatMap(({ frames }, index) =>
+    frames === undefined
+      ? []
+      : [{ name: numberedName(FRAMES_FILE, index), text: formatFrames(frameRanges(frames)) }]
+  );
 }
 
 /** `models` are folders on this worker. */
@@ -44,57 +47,42 @@ export function predictionStages(
   paths: RunnerPaths,
   executables: Executables,
 ): Stage[] {
-  return predictionSettingsOf(spec).map((prediction, index, { length }) => {
-    const job = {
-      ...prediction,
-      package: spec.package,
+  const { output } = paths;
+  const { shards: count = 0, shard } = spec.kind === "track" ? spec : {};
+  const merged = shard === undefined ? shardFolders(count).map((one) => paths.inputOf(one)) : [];
+  const title = merged.length > 0 ? "Merging the shards" : "Predicting";
+  return predictionSettingsOf(spec).map((settings, index, { length }): Stage => {
+    const { frames, batch_size = DEFAULT_BATCH_SIZE } = settings;
+    const order: ProgramOrders["predict"] = {
+      source: paths.inputOf(spec.package),
       models,
-      index,
-      isLast: index === length - 1,
+      frames: frames === undefined ? null : `${paths.texts}/${numberedName(FRAMES_FILE, index)}`,
+      predictions: `${output}/${numberedName(PREDICTIONS_NAME, index)}`,
+      records: `${output}/${numberedName(FRAMES_CHECKPOINT_NAME, index)}`,
+      shard: shard === undefined ? null : { index: shard, count, batch_size },
+      merged,
+      only_saves: false,
+      releases_gpu: index === length - 1,
+      cores: executables.cores ?? null,
+      digests: paths.digests ?? {},
     };
+    const isPlain = trainerPythonOf(executables) === undefined;
+    const args = isPlain
+      ? predictionArgs(order.source, models, { output, index, settings })
+      : predictionOptionArgs({ ...settings, frames: undefined });
+    const commandFor = (only_saves: boolean) =>
+      sleapNnCommand(executables, args, orderArgs("predict", { ...order, only_saves }));
+    const stage = {
+      ...spec.kind === "train" ? { title: PREDICTION_TITLE, code: PREDICTION_CODE } : { title },
+      command: commandFor(false),
+    };
+    // Tracking existing predictions uses no batches and no GPU.
+    if (models.length === 0) return { ...stage, isCpuOnly: true };
     return {
-      title: spec.kind === "train" ? PREDICTION_TITLE : "Predicting",
-      ...spec.kind === "train" && { code: { code: "prediction" } },
-      ...predictionProgram(job, paths, executables),
-      // Tracking existing predictions uses no batches and no GPU.
-      ...(models.length > 0
-        ? { retry: predictionRetry(prediction, paths.output) }
-        : { isCpuOnly: true }),
+      ...stage,
+      retry: predictionRetry(settings, output, shard === undefined ? undefined : SHARD_STEP),
+      ...merged.length === 0 && { reuse: { role: "model" } },
+      ...!isPlain && { records: { path: order.records, salvage: commandFor(true).args } },
     };
   });
-}
-
-function predictionProgram(
-  job: PredictionSettings & Pick<TrackingRequest, "package" | "models"> & {
-    readonly index: number;
-    readonly isLast: boolean;
-  },
-  paths: RunnerPaths,
-  executables: Executables,
-): Pick<Stage, "command" | "reuse"> {
-  const hasFile = trainerPythonOf(executables) !== undefined &&
-    frameTexts(job, job.index).length > 0;
-  const args = predictionArgs(paths.inputOf(job.package), job.models, {
-    output: paths.output,
-    index: job.index,
-    settings: hasFile ? { ...job, frames: undefined } : job,
-  });
-  const file = `${paths.texts}/${numberedName(FRAMES_FILE, job.index)}`;
-  const frames = hasFile ? ["--frames", `@${file}`] : [];
-  const isSpooled = job.isLast && job.models.length > 0 && job.options?.["tracking"] === true &&
-    tracksInParallel(executables);
-  const isFiltered = filtersPredictions(job);
-  const entry = isSpooled
-    ? orderArgs("tracking_entry", { allows_blocks: flagPreventing("blocks", args) === undefined })
-    : programArgs(isFiltered ? "prediction_filters" : "prediction_entry");
-  const reuse = { role: "model", obstacle: flagPreventing("kept_model", args) } as const;
-  return {
-    command: sleapNnCommand(executables, [...args, ...frames], entry),
-    ...job.models.length > 0 && { reuse },
-  };
-}
-
-export function tracksInParallel(executables: Executables): boolean {
-  return canSpool(executables.programs[SLEAP_NN_PROGRAM.name]) &&
-    !isShortcutOff(executables, "parallel_tracking");
 }

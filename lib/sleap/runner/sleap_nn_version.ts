@@ -1,20 +1,10 @@
 /** Says which versions of sleap-nn a worker may run, and orders versions. */
 
-import type { InstalledProgram } from "./runner_command.ts";
-import { untestedShortcuts } from "./shortcut.ts";
-
 /** Earlier versions have faults that no patch can fix. Their models and configurations still work. */
 export const OLDEST_SUPPORTED = "0.3.5";
 
 export function isSupported(version: string): boolean {
   return compareVersions(version, OLDEST_SUPPORTED) >= 0;
-}
-
-/** Returns whether a trainer predicts, tracks and saves with the calls that `spool_writer.py` diverts. */
-export function canSpool(
-  trainer: Pick<InstalledProgram, "version" | "isFromSource"> = {},
-): boolean {
-  return !untestedShortcuts(trainer).includes("parallel_tracking");
 }
 
 /** Orders versions by their release numbers. A suffix, as in `0.4.0rc1`, is ignored. */

@@ -1,6 +1,6 @@
 /** Assigns a job's GPUs to its stages, and combines the stages into one process. */
 
-import { CORES_VARIABLE, GPUS_VARIABLE } from "./job_device.ts";
+import { GPUS_VARIABLE } from "./job_device.ts";
 import {
   type Executables,
   gpuCount,
@@ -36,14 +36,13 @@ export function withWorkerVariables(
   command: RunnerCommand,
 ): RunnerCommand {
   const { gpuUuids = [], hidesGpus = false, passedVariables = [] } = executables;
-  const { cores, shortcutsOff = [] } = executables;
+  const { shortcutsOff = [] } = executables;
   const { inherit, set } = command.environment;
   const visible = hidesGpus ? NO_CUDA_DEVICES : gpuUuids.join(",");
   const count = gpuCount(executables);
   const own = {
     ...visible !== "" && { CUDA_VISIBLE_DEVICES: visible },
     ...count > 0 && { [GPUS_VARIABLE]: String(count) },
-    ...cores !== undefined && { [CORES_VARIABLE]: String(cores) },
     ...shortcutsOff.length > 0 && { [SHORTCUTS_OFF_VARIABLE]: shortcutsOff.join(",") },
   };
   const { python, wrapper } = Object.values(executables.programs)

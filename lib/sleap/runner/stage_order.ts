@@ -1,8 +1,8 @@
 /**
  * The JSON orders of a task's stages. `stage_order.py` declares the same fields.
  *
- * A program takes its order as its first argument. Any further arguments are sleap-nn's own, to which
- * a retry appends its batch size. `stage_outcome.ts` has the codes that come back.
+ * A program takes its order as its first argument. Any further arguments are sleap-nn's own options, to
+ * which a retry appends its batch size. `stage_outcome.ts` has the codes that come back.
  */
 
 import { z } from "zod";
@@ -23,10 +23,7 @@ export const stageOrderSchema = z.object({
   args: z.array(z.string()).readonly(),
   is_cleanup: z.boolean().optional(),
   is_cpu_only: z.boolean().optional(),
-  reuse: z.object({
-    role: z.enum(["model", "results"]),
-    obstacle: z.string().optional(),
-  }).optional(),
+  reuse: z.object({ role: z.enum(["model", "results"]) }).optional(),
   optional: z.object({
     loss: z.string(),
     warnings: z.string().optional(),
@@ -61,13 +58,6 @@ export const tableOrderSchema = z.object({
 });
 export type TableOrder = z.infer<typeof tableOrderSchema>;
 
-/** The files of a shard or a merge. `record` names a shard's record, beside its predictions. */
-interface ShardFiles {
-  readonly video: string;
-  readonly predictions: string;
-  readonly record: string;
-}
-
 /** The order of each program that takes one. */
 export interface ProgramOrders {
   readonly warm_client: {
@@ -80,27 +70,28 @@ export interface ProgramOrders {
     readonly notices: Readonly<Record<"rerun" | "killed" | "failed" | "stopped", string>>;
   };
   readonly convert_legacy_config: { readonly config: string; readonly converted: string };
-  readonly tracking_entry: { readonly allows_blocks: boolean };
-  readonly predict_shard: ShardFiles & {
-    readonly index: number;
-    readonly count: number;
-    readonly batch_size: number;
-    /** The first and last frame of the whole prediction. */
-    readonly frames: readonly [number, number] | null;
-  };
-  readonly merge_shards: ShardFiles & {
-    readonly count: number;
-    /** Has a folder for each shard, numbered from 1. */
-    readonly shards: string;
-    /** Begins the line that says why the shards are discarded. */
-    readonly notice: string;
-    /** The name of the warnings file. */
-    readonly warnings: string;
-    readonly keeps_empty_frames: boolean;
-    readonly can_spool: boolean;
-    readonly allows_blocks: boolean;
-    /** The tracker's arguments, if the job tracks. */
-    readonly tracking: readonly string[] | null;
+  readonly predict: {
+    /** A video, a folder of pictures, or labels. */
+    readonly source: string;
+    /** Their folders. Without any, the poses in `source` are tracked. */
+    readonly models: readonly string[];
+    /** A file with the ranges of frames to read, which may be too many for a command line. */
+    readonly frames: string | null;
+    /** The files to write. */
+    readonly predictions: string;
+    readonly records: string;
+    /** Set if it records only one range of the frames. The batch size decides where those join. */
+    readonly shard: Readonly<Record<"index" | "count" | "batch_size", number>> | null;
+    /** The folders of the shards from whose records it continues. */
+    readonly merged: readonly string[];
+    /** Whether it saves the recorded frames, and neither predicts nor tracks. */
+    readonly only_saves: boolean;
+    /** Whether no later stage needs the GPU. */
+    readonly releases_gpu: boolean;
+    /** The job's share of the worker's cores. */
+    readonly cores: number | null;
+    /** Those of uploaded weights, by their paths, so that a kept model is recognized at once. */
+    readonly digests: Readonly<Record<string, string>>;
   };
   readonly measure_accuracy: {
     /** The job's input. */

@@ -36,10 +36,7 @@ export function stageOf({ text, stage }: StageLine): StageCode | undefined {
 export const CLEANUP_FAILED =
   "failed. The model is not affected, but check the video paths in its .slp files.";
 
-/** Begins the line of a merge that discards its shards. */
-export const ONE_RUN_NOTICE = "Predicting the video again in one run, because";
-
-/** Begins the lines in which `exact_frames.py` says how it differs from sleap-nn alone. */
+/** Begins the lines in which a prediction says which frames it has read or kept. */
 export const FRAME_NOTE = "Note on frames:";
 
 /** Whether a line of a job's output shows that at least one model is completely trained. */
@@ -52,7 +49,7 @@ export function showsTrainedModel(line: StageLine): boolean {
 /** Returns whether a line of a job's output is for the user, and is printed without `--verbose`. */
 export function isNotice(line: StageLine): boolean {
   return line.text.endsWith(CLEANUP_FAILED) || stageOf(line)?.code === "retry" ||
-    [ONE_RUN_NOTICE, FRAME_NOTE].some((start) => line.text.startsWith(start));
+    line.text.startsWith(FRAME_NOTE);
 }
 
 /** The line about a stage without a GPU that was killed for the first time. */

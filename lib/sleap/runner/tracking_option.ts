@@ -6,7 +6,6 @@
 import { z } from "zod";
 import { VIDEOS_MAX } from "../../protocol/job/job_spec.ts";
 import { framesSchema } from "./frame_selection.ts";
-import { FLOW_OPTIONS, KALMAN_OPTIONS, MODEL_OPTIONS } from "./option_group.ts";
 
 /** An option's type: a flag, an integer, a fraction from 0 to 1, ranges of frames, or its choices. */
 export type TrackingOptionKind =
@@ -16,22 +15,8 @@ export type TrackingOptionKind =
   | "frames"
   | readonly [string, ...string[]];
 
-/**
- * A faster way to the same result: splitting a video among GPUs, keeping the model loaded between
- * videos, or tracking blocks of frames while the rest is predicted.
- */
-export type FastPath = "shards" | "kept_model" | "blocks";
-
-const ALL_PATHS: readonly FastPath[] = ["shards", "kept_model", "blocks"];
-/** For an option with which a later frame can change an earlier one. */
-const WHOLE_VIDEO: readonly FastPath[] = ["shards", "kept_model"];
-
 export interface TrackingOption {
   readonly kind: TrackingOptionKind;
-  /** None by default. `kept_model_slow_test.ts` must try each option that allows a kept model. */
-  readonly allows?: readonly FastPath[];
-  /** The value that has no effect, and so allows every path. */
-  readonly neutral?: string;
   /** Set if a shard, which predicts without tracking, must not get it. */
   readonly needsTracker?: true;
   /** Its help text. */
@@ -43,7 +28,7 @@ export interface TrackingOption {
 }
 
 /** An option that has a field of its own in a job, instead of an entry in `options`. */
-interface FieldOption extends Omit<TrackingOption, "neutral" | "needsTracker"> {
+interface FieldOption extends Omit<TrackingOption, "needsTracker"> {
   /** Its name in the TypeScript API. Its flag has the same words. */
   readonly key: string;
   /** Its name in a job's specification, and for sleap-nn unless it has `choiceFlags`. */
@@ -59,7 +44,6 @@ const FIELD_ROWS = [{
   field: "peak_threshold",
   kind: "part",
   metavar: "SCORE",
-  allows: ALL_PATHS,
   purpose: "Minimum score for a predicted point",
 }, {
   key: "only",
@@ -71,20 +55,17 @@ const FIELD_ROWS = [{
     predicted: "only_predicted_frames",
   },
   metavar: "FRAMES",
-  allows: ["shards", "blocks"],
   purpose:
     "Only suggested, user-labelled or previously predicted frames. user also measures the accuracy",
 }, {
   key: "excludeUserLabeled",
   field: "exclude_user_labeled",
   kind: "flag",
-  allows: ["shards", "blocks"],
   purpose: "Skip user-labelled frames",
 }, {
   key: "frames",
   field: "frames",
   kind: "frames",
-  allows: ALL_PATHS,
   purpose: "Only these frames, such as 0-99,200-299",
 }, {
   key: "videoIndex",
@@ -92,7 +73,6 @@ const FIELD_ROWS = [{
   kind: "count",
   max: VIDEOS_MAX,
   flagMax: 1_000,
-  allows: ALL_PATHS,
   purpose: "Only this video in the labels file (the first is 0)",
 }] as const satisfies readonly FieldOption[];
 
@@ -128,125 +108,95 @@ export const APPEARANCE_TRACKERS = ["deepsort", "strongsort", "botsort", "deepoc
 export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
   tracking: {
     kind: "flag",
-    allows: ALL_PATHS,
     needsTracker: true,
     purpose: "Track identities across frames; needs no model if the input has predictions",
   },
   max_instances: {
     kind: "count",
-    allows: ALL_PATHS,
     purpose: "Maximum number of animals that a model finds per frame",
   },
-  max_tracks: { kind: "count", allows: ALL_PATHS, purpose: "Maximum number of tracks" },
+  max_tracks: { kind: "count", purpose: "Maximum number of tracks" },
   tracker: {
     kind: ["classic", ...GEOMETRY_TRACKERS, ...APPEARANCE_TRACKERS],
-    allows: WHOLE_VIDEO,
-    neutral: "classic",
     needsTracker: true,
     purpose: "Tracking algorithm (default: classic)",
   },
   link_tracklets: {
     kind: "flag",
-    allows: WHOLE_VIDEO,
     needsTracker: true,
     purpose: "Join tracks that a gap has broken, after tracking",
   },
   appearance_weight: {
     kind: "part",
-    allows: ["shards", "blocks"],
     purpose: "Weight of appearance in the classic tracker; needs an embedding model",
   },
   tracking_window_size: {
     kind: "count",
-    allows: ALL_PATHS,
     purpose: "Number of earlier frames to search for a match",
   },
   candidates_method: {
     kind: ["fixed_window", "local_queues"],
-    allows: ALL_PATHS,
     purpose: "Match against the most recent frames, or the most recent instances of each track",
   },
   features: {
     kind: ["keypoints", "centroids", "bboxes", "image", "masks", "embeddings"],
-    allows: ALL_PATHS,
     purpose: "Features used to compare instances; sleap-nn cannot track by image",
   },
   scoring_method: {
     kind: ["oks", "cosine_sim", "iou", "mask_iou", "euclidean_dist"],
-    allows: ALL_PATHS,
     purpose:
       "Score for the features: oks for keypoints, euclidean_dist for centroids, iou for bboxes",
   },
   scoring_reduction: {
     kind: ["mean", "max", "robust_quantile"],
-    allows: ALL_PATHS,
     purpose: "Method for combining the scores of several earlier instances",
   },
-  robust_best_instance: {
-    kind: "part",
-    allows: ALL_PATHS,
-    purpose: "Quantile for robust_quantile",
-  },
+  robust_best_instance: { kind: "part", purpose: "Quantile for robust_quantile" },
   track_matching_method: {
     kind: ["hungarian", "greedy"],
-    allows: ALL_PATHS,
     purpose: "Method for matching instances to tracks",
   },
-  min_match_points: {
-    kind: "count",
-    allows: ALL_PATHS,
-    purpose: "Minimum number of points for a match",
-  },
+  min_match_points: { kind: "count", purpose: "Minimum number of points for a match" },
   min_new_track_points: {
     kind: "count",
-    allows: ALL_PATHS,
     purpose: "Minimum number of points to start a new track",
   },
-  use_flow: { kind: "flag", allows: ALL_PATHS, purpose: "Use optical flow between frames" },
+  use_flow: { kind: "flag", purpose: "Use optical flow between frames" },
   post_connect_single_breaks: {
     kind: "flag",
-    allows: WHOLE_VIDEO,
     purpose:
       "Connect a lost track to the one new track that starts there; needs the number of animals",
   },
   tracking_target_instance_count: {
     kind: "count",
-    allows: ALL_PATHS,
     purpose: "Number of animals, used to connect and clean up tracks",
   },
   tracking_pre_cull_to_target: {
     kind: "count",
-    allows: ALL_PATHS,
     purpose: "Set to 1 to remove extra instances before tracking",
   },
   tracking_pre_cull_iou_threshold: {
     kind: "part",
-    allows: ALL_PATHS,
     purpose: "Overlap (IoU) at which instances count as duplicates before tracking",
   },
   tracking_clean_instance_count: {
     kind: "count",
-    allows: WHOLE_VIDEO,
-    neutral: "0",
     purpose: "Maximum number of instances to keep per frame after tracking",
   },
   tracking_clean_iou_threshold: {
     kind: "part",
-    allows: ALL_PATHS,
     purpose: "Overlap (IoU) at which instances count as duplicates after tracking",
   },
-  filter_overlapping: { kind: "flag", allows: ALL_PATHS, purpose: "Remove overlapping instances" },
+  filter_overlapping: { kind: "flag", purpose: "Remove overlapping instances" },
   filter_overlapping_method: {
     kind: ["iou", "oks"],
-    allows: ALL_PATHS,
     purpose: "Method for measuring overlap",
   },
   filter_overlapping_threshold: {
     kind: "part",
-    allows: ALL_PATHS,
     purpose: "Overlap at which an instance is removed",
   },
-  no_empty_frames: { kind: "flag", allows: ALL_PATHS, purpose: "Omit frames with no animals" },
+  no_empty_frames: { kind: "flag", purpose: "Omit frames with no animals" },
 };
 
 /**
@@ -285,37 +235,6 @@ export const OPTION_KINDS: ReadonlyMap<string, OptionKind> = new Map<string, Opt
     .map(([name, { kind }]) => [name, kind] as const),
   ...PASSED_KINDS,
 ]);
-
-/** The paths that each option of sleap-nn allows. A later entry replaces an earlier one. */
-export const ALLOWED_PATHS: ReadonlyMap<string, readonly FastPath[]> = new Map([
-  // Those that are only passed through.
-  ...allowing(["blocks"], [...MODEL_OPTIONS, ...FLOW_OPTIONS, ...KALMAN_OPTIONS].join(" ")),
-  ...allowing(
-    ["blocks"],
-    `gui use_kalman oks_stddev euclidean_scale restore_source_videos save_embeddings video_dataset
-    video_input_format filter_min_visible_nodes filter_min_visible_node_fraction
-    filter_min_mean_node_score filter_min_instance_score`,
-  ),
-  // Those that have fields of their own in a job.
-  ...allowing(ALL_PATHS, "data_path model_paths batch_size"),
-  ...PREDICTION_OPTIONS.flatMap((one) => allowing(one.allows ?? [], sleapNnNames(one).join(" "))),
-  ...Object.entries(TRACKING_OPTIONS).flatMap(([name, { allows = [] }]) => allowing(allows, name)),
-]);
-
-function allowing(paths: readonly FastPath[], names: string): [string, readonly FastPath[]][] {
-  return names.split(/\s+/).map((name) => [name, paths]);
-}
-
-/** Returns the first flag among sleap-nn's arguments that is not declared to allow `path`. */
-export function flagPreventing(path: FastPath, args: readonly string[]): string | undefined {
-  return args.find((arg, at) => {
-    if (!arg.startsWith("--")) return false;
-    const name = arg.slice(2);
-    const neutral = TRACKING_OPTIONS[name]?.neutral;
-    const isNeutral = neutral !== undefined && neutral === args[at + 1];
-    return !isNeutral && !ALLOWED_PATHS.get(name)?.includes(path);
-  });
-}
 
 /** The upper bound of integer options, above any real animal count or window size. */
 const COUNT_MAX = 100_000;

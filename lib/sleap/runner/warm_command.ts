@@ -31,6 +31,8 @@ export const PREDICTION_MODULES = [
   "sleap_nn.inference.centroid_convert",
   "sleap_nn.inference.layers.exported",
   "torch.utils.serialization",
+  "sleap_rtc_worker.prediction.job",
+  "sleap_rtc_worker.shortcuts.fast_feeding",
 ] as const;
 
 /** The additional imports of a training. */
@@ -111,17 +113,16 @@ export function clientStages(
 }
 
 /**
- * Returns the variable that saves `kept_model.py` from hashing each task's copy of the model.
+ * Returns the digests that save `kept_model.py` from hashing each task's copy of the model.
  *
  * @param inputs The folder of the files in `manifest`.
  */
-export function digestVariables(
+export function weightDigests(
   inputs: string,
   manifest: Manifest | undefined,
 ): Record<string, string> {
-  const digests = (manifest?.files ?? []).filter(({ path }) => path.endsWith("/best.ckpt"))
-    .map(({ path, sha256 }) => [`${inputs}/${path}`, sha256]);
-  return { SLEAP_RTC_DIGESTS: JSON.stringify(Object.fromEntries(digests)) };
+  const weights = (manifest?.files ?? []).filter(({ path }) => /\.(ckpt|safetensors)$/.test(path));
+  return Object.fromEntries(weights.map(({ path, sha256 }) => [`${inputs}/${path}`, sha256]));
 }
 
 function clientArgs(
@@ -132,7 +133,7 @@ function clientArgs(
   const [, ...args] = orderArgs("warm_client", {
     server,
     output: output ?? null,
-    stages: stages.map(stageOrder),
+    stages: stages.map(({ records: _records, ...stage }) => stageOrder(stage)),
     notices: {
       rerun: RERUN_NOTICE,
       killed: lossNotice("", "SIGKILL"),

@@ -39,7 +39,7 @@ import { runnerJobOf } from "../../sleap/runner/registry.ts";
 import { GPU_UNNEEDED, type RunnerJob } from "../../sleap/runner/runner.ts";
 import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
-import { digestVariables } from "../../sleap/runner/warm_command.ts";
+import { weightDigests } from "../../sleap/runner/warm_command.ts";
 import {
   failed,
   TERMINATED,
@@ -293,7 +293,8 @@ export class JobRun {
     const { executables, pythonPackage, sandbox, clock, warm, handlers } = this.#options;
     const folder = this.#folder;
     try {
-      const requested = stagesOf(runnerJobOf(spec), paths, executables);
+      const digests = weightDigests(folder.inputs, await folder.manifest());
+      const requested = stagesOf(runnerJobOf(spec), { ...paths, digests }, executables);
       const own = await reduceBatches(requested, this.#options.batchSize, folder);
       this.#needsGpu = own.some(({ isCpuOnly }) => !isCpuOnly);
       const occupied = this.#needsGpu ? await checkGpus(aborted) : undefined;
@@ -329,7 +330,6 @@ export class JobRun {
           ...planned.environment,
           ...checkpoints,
           ...frames && frames.kept !== "never" && { [KEEPS_FRAMES_VARIABLE]: "1" },
-          ...shared?.modelHolder && digestVariables(folder.inputs, await folder.manifest()),
           [LIVE_VARIABLE]: folder.live,
           // The sandbox of a warm process does not show the run's own folder.
           [GRANTS_VARIABLE]: shared?.folder ?? folder.run.requestsFolder,

@@ -1,4 +1,4 @@
-"""Predicts with and without the shortcuts, and prints what differs as JSON.
+"""Predicts with the shortcuts and with sleap-nn alone, and prints what differs as JSON.
 
 Arguments: FOLDER STEP. Of the combinations of a model and a video, it takes one in STEP.
 """
@@ -94,7 +94,7 @@ def steps_that_differ():
 
 
 def network_inputs(heads, channels, path, *options, off=""):
-    found, _, _ = predict(arguments(heads, channels, 1.0, path, *options), off)
+    found, _ = predict(arguments(heads, channels, 1.0, path, *options), off)
     return [digest for *_, digest, _thread in found["inputs"]]
 
 

@@ -1,4 +1,4 @@
-"""Makes small videos and models, and predicts with and without the shortcuts.
+"""Makes small videos and models, and predicts with the worker's loop and with `sleap-nn predict`.
 
 The networks are real but untrained, so they find animals anywhere, also at the picture's edge.
 """
@@ -8,6 +8,7 @@ import functools
 import hashlib
 import io
 import os
+import re
 import threading
 from pathlib import Path
 from unittest import mock
@@ -20,16 +21,16 @@ import numpy as np
 import sleap_io as sio
 import torch
 from loguru import logger
+from loop_order import run_loop
 from omegaconf import OmegaConf
-from sleap_nn.inference import run
+from sleap_nn.cli import cli
 from sleap_nn.inference.layers.backends.torch_backend import TorchBackend
 from sleap_nn.training.lightning_modules import LightningModel
 from sleap_nn.training.model_trainer import ModelTrainer
-from sleap_rtc_worker.programs.exact_prediction import predict_exactly
-from sleap_rtc_worker.upstream.patching import undo_patches
 
 RANDOM = np.random.default_rng(1)
 PAIR = ("centroid", "centered_instance")
+WITHOUT_POSES = ("bbox_centernet", "bottomup_segmentation", "embedding")
 
 
 def pictures(count, height, width, channels):
@@ -78,6 +79,7 @@ def model(head, channels, scale):
         "multi_class_bottomup": {"class_maps": maps},
         "multi_class_topdown": {"class_vectors": {"output_stride": 8}},
     }
+    heads = {"confmaps": maps, **others.get(head, {})} if head not in WITHOUT_POSES else {}
     trained_on = labels("train.slp", video(channels), animals=1 + (head != "single_instance"))
     colour = {"ensure_rgb": channels == 3, "ensure_grayscale": channels == 1}
     config = ModelTrainer.get_model_trainer_from_config(
@@ -91,7 +93,7 @@ def model(head, channels, scale):
                     "backbone_config": {
                         "unet": {"filters": 4, "max_stride": 8, "output_stride": 4}
                     },
-                    "head_configs": {head: {"confmaps": maps, **others.get(head, {})}},
+                    "head_configs": {head: heads},
                 },
             }
         )
@@ -111,8 +113,30 @@ def model(head, channels, scale):
     return str(folder)
 
 
-def predict(args, off="", fails_after=None):
-    inputs, held, plain_call, plain_save = [], [], TorchBackend.__call__, run.save_predictions
+def run_sleap_nn(args):
+    with contextlib.suppress(SystemExit):
+        cli(["predict", *args], standalone_mode=False)
+
+
+def contents(path):
+    """Returns all that a file has, except for times."""
+    found = {}
+
+    def add(name, item):
+        if isinstance(item, h5py.Dataset) and name != "provenance_json":
+            found[name] = repr(np.asarray(item[()]).tolist())
+
+    with h5py.File(path) as file:
+        file.visititems(add)
+        found["format"] = file["metadata"].attrs["format_id"]
+    saved = sio.load_slp(path)
+    ignored = re.compile(r"timestamp|seconds|^source_file|^filename|^shards")
+    provenance = {name: x for name, x in saved.provenance.items() if not ignored.search(name)}
+    return {**found, **provenance, "skeletons": repr(saved.skeletons)}
+
+
+def predict(args, off="", fails_after=None, run=run_loop, **fields):
+    inputs, plain_call = [], TorchBackend.__call__
 
     def call(backend, batch):
         if len(inputs) == fails_after:
@@ -121,34 +145,19 @@ def predict(args, off="", fails_after=None):
         inputs.append((batch.shape, batch.stride(), batch.dtype, digest, threading.get_ident()))
         return plain_call(backend, batch)
 
-    def save(predicted, *given, **options):
-        held.append(len(predicted))
-        return plain_save(predicted, *given, **options)
+    os.environ.update(SLEAP_RTC_SHORTCUTS_OFF=off)
+    Path("out.slp").unlink(missing_ok=True)
+    with (
+        mock.patch.object(TorchBackend, "__call__", call),
+        contextlib.redirect_stdout(log := io.StringIO()),
+        contextlib.redirect_stderr(log),
+    ):
+        run(["-o", "./out.slp", "--device", "cpu", "--peak_threshold", "0", *args], **fields)
+    return {"inputs": inputs, **contents("out.slp")}, log.getvalue()
 
-    TorchBackend.__call__ = call
-    run.save_predictions = save
-    os.environ.update(SLEAP_RTC_SHORTCUTS_OFF=off, SLEAP_RTC_CORES="6")
-    try:
-        with contextlib.redirect_stdout(log := io.StringIO()), contextlib.redirect_stderr(log):
-            predict_exactly(
-                ["predict", "-o", "./out.slp", "--device", "cpu", "--peak_threshold", "0", *args]
-            )
-    finally:
-        undo_patches()
-        TorchBackend.__call__ = plain_call
-        run.save_predictions = plain_save
-    saved = sio.load_slp("out.slp")
-    assert any(frame.instances for frame in saved), args
-    with h5py.File("out.slp") as file:
-        tables = {
-            name: repr(file[name][:].tolist())
-            for name in set(file) - {"metadata", "provenance_json"}
-        }
-    return (
-        {"inputs": inputs, "count": saved.provenance["frame_selection"], **tables},
-        log.getvalue(),
-        held,
-    )
+
+def differences(expected, found):
+    return sorted(name for name in {*expected, *found} if expected.get(name) != found.get(name))
 
 
 def arguments(heads, channels, scale, path, *options):
@@ -157,15 +166,13 @@ def arguments(heads, channels, scale, path, *options):
 
 
 def compare(*case):
-    expected, plain_log, _ = predict(arguments(*case), off="fast_feeding,streamed_saving")
-    assert "Preparing frames ahead" not in plain_log
-    found, log, held = predict(arguments(*case))
+    expected, _ = predict(arguments(*case), run=run_sleap_nn)
+    assert expected["instances"] != "[]", case
+    found, log = predict(arguments(*case))
     return {
-        "differences": sorted(
-            name for name in {*expected, *found} if expected.get(name) != found.get(name)
-        ),
+        "differences": differences(expected, found),
         "is_fed": "Preparing frames ahead" in log,
-        "is_streamed": held == [0],
+        "is_streamed": "the frames in blocks" in log,
         "notices": [line for line in log.splitlines() if line.startswith("[shortcut_off]")],
     }
 

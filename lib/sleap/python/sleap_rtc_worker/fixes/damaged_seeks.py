@@ -12,7 +12,9 @@ from typing import Any
 
 from ..upstream.availability import must_fit
 from ..upstream.patching import once_per_program
-from .exact_frames import LAST_FRAME, UnknownPlace, read_frames_with
+from .exact_frames import LAST_FRAME
+from .frame_damage import UnknownPlace
+from .replaced_reader import read_frames_with
 from .video_decoders import DELAYED_MAX, HEARS_COMPLAINTS, Complaints
 from .video_packets import list_packets
 

@@ -1,7 +1,7 @@
 """Returns freed memory to the system during a prediction.
 
-If sleap-nn keeps each batch's small results, they split the space that its pictures have left, and
-glibc takes new memory for the next ones. That would be about a megabyte for each frame.
+If sleap-nn's command keeps each batch's small results, they split the space that its pictures have
+left, and glibc takes new memory for the next ones. That would be about a megabyte for each frame.
 """
 
 import contextlib

@@ -6,9 +6,7 @@ A tracker drops the poses that get no track, such as those beyond `--max_tracks`
 from collections.abc import Iterable
 from typing import Any
 
-from ..hooks.tracking_hook import hook_tracking
 from ..stage.job_warnings import warn_beside
-from ..upstream.availability import must_fit
 
 Labelled = dict[tuple[int, int], list[Any]]
 
@@ -40,12 +38,3 @@ def restore_untracked(frames: Iterable[Any], labelled: Labelled, output: str) ->
         f"The tracker gave no track to {len(restored)} of your labels, first in frame "
         f"{restored[0][0]}. They are kept without a track.",
     )
-
-
-def keep_labels(output: str) -> None:
-    """`output` is the file that sleap-nn writes."""
-    labelled: Labelled = {}
-    must_fit("tracking_hook")
-    hook = hook_tracking()
-    hook.before.append(lambda labels: labelled.update(labels_in(labels.labeled_frames)))
-    hook.after.append(lambda tracked: restore_untracked(tracked.labeled_frames, labelled, output))

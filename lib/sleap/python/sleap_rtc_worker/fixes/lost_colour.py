@@ -6,11 +6,10 @@ remember that. Here each picture decides for itself, so grey ones stay as small 
 
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from ..hooks.prediction_hook import read_batches_with
 from ..poses.arrays import Picture
 from ..stage.arguments import training_sets
 from ..upstream.availability import fits, must_fit
@@ -85,27 +84,10 @@ class ColourKeeper:
 colour_keeper = once_per_program(ColourKeeper)
 
 
-def read_mixed_batches(_plain: Function, provider: Any, video: Any) -> Iterator[Any]:
-    import numpy as np
-    from sleap_nn.inference.providers import Batch
-
-    frames, size = provider._frame_indices, provider.batch_size
-    for start in range(0, len(frames), size):
-        numbers = frames[start : start + size]
-        images = np.stack(np.broadcast_arrays(*(video[number] for number in numbers)))
-        yield Batch(images, np.array(numbers, np.int64), np.zeros(len(numbers), np.int64))
-
-
-def keep_colour_for(args: Sequence[str]) -> None:
-    """Applies the fix if a prediction with these arguments has a model that takes colour."""
-    keeper = colour_keeper()
-    models = [Path(path) for option, path in zip(args, args[1:]) if option == "--model_paths"]
-    if keeper.is_on or "--ensure_grayscale" in args or not any(map(takes_colour, models)):
-        return
-    keeper.start()
-    keeper.can_mix = fits("batch_reader")
-    if keeper.can_mix:
-        read_batches_with(read_mixed_batches)
+def keep_colour_for(models: Sequence[str]) -> None:
+    """Applies the fix if one of a prediction's models takes colour."""
+    if any(takes_colour(Path(model)) for model in models):
+        colour_keeper().start()
 
 
 def keep_colour_in_training(args: Sequence[str]) -> None:

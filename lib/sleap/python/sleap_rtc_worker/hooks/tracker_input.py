@@ -9,8 +9,6 @@ import os
 from collections.abc import Iterable
 from typing import Any
 
-from .tracking_hook import hook_tracking
-
 # Beside the predictions. `result_files.ts` has the same name.
 TRACKER_INPUT_NAME = ".tracker-input"
 # A row has these counts, after its video and frame. All are 32-bit integers.
@@ -28,15 +26,8 @@ def frame_rows(labels: Any) -> Iterable[int]:
         yield from (len(getattr(frame, kind, ())) for kind in DETECTION_KINDS[1:])
 
 
-def record_tracker_input(beside: str) -> None:
-    """Patches this process and its later forks."""
-    path, writer = os.path.join(os.path.dirname(beside), TRACKER_INPUT_NAME), None
-
-    def record(rows: Iterable[int]) -> None:
-        nonlocal writer
-        # Another process is another attempt, which starts at the first frame again.
-        with open(path, "ab" if writer == os.getpid() else "wb") as file:
-            array.array("i", rows).tofile(file)
-        writer = os.getpid()
-
-    hook_tracking().before.append(lambda labels: record(frame_rows(labels)))
+def record_tracker_input(labels: Any, beside: str, is_first: bool) -> None:
+    """The first frames replace the record of an earlier attempt."""
+    path = os.path.join(os.path.dirname(beside), TRACKER_INPUT_NAME)
+    with open(path, "wb" if is_first else "ab") as file:
+        array.array("i", frame_rows(labels)).tofile(file)

@@ -29,7 +29,8 @@ from ..exports.further_tracks import separate_tracks
 from ..exports.nwb_names import fit_names_to_nwb
 from ..exports.nwb_series import is_even, placeholder_frame, poses_by_track, replace_placeholders
 from ..exports.whole_frames import frames_by_video, skeletons_of
-from ..fixes.exact_frames import LAST_FRAME, ExactVideo, open_exactly, replace_reader
+from ..fixes.exact_frames import LAST_FRAME, ExactVideo, open_exactly
+from ..fixes.replaced_reader import replace_reader
 from ..fixes.video_decoders import DELAYED_MAX
 from ..poses.arrays import Floats
 from ..stage.program_state import retire_process

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from ..stage.stage_order import Notices, OptionalStage, StageOrder, TaskOrder
 
 CHECKPOINTS_VARIABLE = "SLEAP_RTC_CHECKPOINTS"
+STOP_VARIABLE = "SLEAP_RTC_STOP_REQUEST"
 # `stop_request.py` has the same name, and imports too much.
 KEEPS_FRAMES = "SLEAP_RTC_KEEPS_FRAMES" in os.environ
 # The same holds for `progress.py`, which writes such lines.
@@ -53,7 +54,7 @@ def run_as_child(executable: str, args: list[str]) -> int:
 
 
 def is_asked_to_stop() -> bool:
-    return os.path.exists(os.environ.get("SLEAP_RTC_STOP_REQUEST", ""))
+    return os.path.exists(os.environ.get(STOP_VARIABLE, ""))
 
 
 class Task:
@@ -88,6 +89,10 @@ class Task:
         if keeps_frames:
             # The server may still be importing sleap-nn.
             os.write(1, LOADING_REPORT)
+        if keeps_frames and is_asked_to_stop():
+            # A server in another sandbox cannot see the request, so it gets a path that it can see.
+            os.environ[STOP_VARIABLE] = self._folder
+            self._is_stop_done = True
         link = connect(self._folder) if is_python else None
         is_mirrored = link is not None and self._output != ""
         if is_mirrored and not self._is_transit_current:

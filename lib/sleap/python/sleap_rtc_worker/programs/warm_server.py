@@ -37,8 +37,6 @@ RECHECK_S = 60
 OOM_SCORE = Path("/proc/self/oom_score_adj")
 # The longer interval finds a dead fork whose socket one of its children keeps open.
 POLL_S, RARE_POLL_S = 0.01, 0.5
-# These are on the stack when a model is loaded, so the index in `preload` must have their files.
-PREDICTING_PROGRAMS = ("prediction_entry", "tracking_entry", "predict_shard")
 WORKER = 0
 
 
@@ -70,8 +68,6 @@ def preload(folder: Path, modules: list[str]) -> dict[int, bytes]:
             with contextlib.suppress(ImportError):
                 importlib.import_module(module)
         parse_configs_once(folder / "configs")
-    for program in PREDICTING_PROGRAMS:
-        importlib.import_module(f".{program}", __package__)
     # Lightning calls this when it loads a model. It searches all modules for each frame whose file
     # is not in the index, which would take a quarter of a short task.
     inspect.stack()
@@ -83,7 +79,7 @@ def preload(folder: Path, modules: list[str]) -> dict[int, bytes]:
 
 
 def parse_configs_once(store: Path) -> None:
-    """A prediction parses each model's configuration five times, which is half of a short task.
+    """A prediction parses each model's configuration several times, which takes long.
 
     The job's later tasks get the results through files in `store`, which is removed with the server.
     """

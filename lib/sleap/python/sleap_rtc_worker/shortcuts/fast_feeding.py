@@ -1,6 +1,6 @@
 """Keeps the GPU busy, by doing the CPU's share of a prediction on other threads.
 
-    decode (sleap-nn's thread) -> prepare (threads) -> network, peaks (caller) -> group (thread)
+    decode (thread) -> prepare (threads) -> network, peaks (caller) -> group (thread)
 
 Only the caller's thread uses the device, for one batch at a time. The GPU therefore needs no more
 memory than with sleap-nn alone, and its errors are raised where sleap-nn would raise them.
@@ -8,21 +8,19 @@ memory than with sleap-nn alone, and its errors are raised where sleap-nn would 
 
 import contextlib
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Generator, Iterable, Iterator
 from typing import Any
 
+import attrs
 import torch
-from sleap_io.io.video_reading import MediaVideo
-from sleap_nn.inference.predictor import _safe_len
 from sleap_nn.inference.streaming import group_scored_batch
 
-from ..hooks.prediction_hook import read_batches_with
+from ..prediction.model import Model
 from ..upstream.patching import Function, once_per_program, patch
 from .checked_calls import checked
 from .fast_grouping import match_candidates, score_candidates
 from .fast_pictures import cut_crops
-from .frame_preparation import CHECKED_BATCHES, SHORTCUT, Preparation, kind_of, read_batches
-from .pose_layers import is_pose_layer
+from .frame_preparation import CHECKED_BATCHES, SHORTCUT, Preparation, kind_of
 from .threaded_map import threaded_map
 
 # Shorter predictions would only pay for the checks.
@@ -31,9 +29,8 @@ BATCHES_MIN = 5
 PREPARING_THREADS_MAX = 4
 
 
-def share_cores(device: str) -> int:
+def share_cores(device: str, cores: int) -> int:
     """Limits PyTorch to this GPU's share of the worker's cores, and returns that share."""
-    cores = int(os.environ.get("SLEAP_RTC_CORES") or os.cpu_count() or 1)
     # A network on the CPU may round differently with another number of threads.
     if device != "cpu" and "OMP_NUM_THREADS" not in os.environ:
         torch.set_num_threads(min(cores, torch.get_num_threads()))
@@ -41,19 +38,17 @@ def share_cores(device: str) -> int:
 
 
 class Pipeline:
-    """Stands in for both the provider and the layer in sleap-nn's loop, which filters and reports."""
+    """Stands in for both the provider and the layer in sleap-nn's loop, which filters the poses."""
 
-    def __init__(self, provider: Any, layer: Any, cores: int) -> None:
-        self._provider, self._layer, self._preparation = provider, layer, Preparation(layer)
+    def __init__(self, batches: Iterator[Any], layer: Any, cores: int) -> None:
+        self._batches, self._layer, self._preparation = batches, layer, Preparation(layer)
         # The decoder needs the other half.
         self._threads = min(max(1, cores // 2), PREPARING_THREADS_MAX)
         self._outputs: Any = None
         self._ends = contextlib.ExitStack()
-        self.num_frames = provider.num_frames
 
     def __iter__(self) -> Iterator[Any]:
-        frames = self._ends.enter_context(contextlib.closing(iter(self._provider)))
-        prepared = self._map_on_threads(self._prepare, frames, self._threads)
+        prepared = self._map_on_threads(self._prepare, self._batches, self._threads)
         if hasattr(self._layer, "grouping_params"):
             results = self._map_on_threads(self._group, map(self._score, prepared), 1)
         else:
@@ -86,14 +81,6 @@ class Pipeline:
 
 @once_per_program
 def replace_steps() -> None:
-    @read_batches_with
-    def read(plain: Function, provider: Any, video: Any) -> Any:
-        if not video.is_open and video.open_backend:
-            video.open()
-        if type(video.backend) is not MediaVideo:
-            return plain(provider, video)
-        return read_batches(video.backend, provider._frame_indices, provider.batch_size)
-
     def crop_kind(frames: Any, boxes: Any, *_args: Any, **_options: Any) -> tuple[object, ...]:
         return frames.dtype, kind_of(frames), len(boxes) == 1
 
@@ -117,13 +104,12 @@ def replace_steps() -> None:
     )
 
 
-def feed_ahead(
-    loop: Function, predictor: Any, provider: Any, report: "Function | None", layer: Any
-) -> Iterator[Any]:
-    if not is_pose_layer(layer) or _safe_len(provider) < BATCHES_MIN:
-        yield from loop(predictor, provider, report, layer)
-        return
+def feed_ahead(model: Model, batches: Iterator[Any], cores: "int | None") -> Generator[Any]:
+    """Yields the outputs of each batch."""
     print("Preparing frames ahead of the network", flush=True)
     replace_steps()
-    with contextlib.closing(Pipeline(provider, layer, share_cores(predictor.device))) as pipeline:
-        yield from loop(predictor, pipeline, report, pipeline)
+    predictor = model.predictor
+    layer = predictor._scoped_postprocess_layer(**model.overrides)
+    threads = share_cores(predictor.device, cores or os.cpu_count() or 1)
+    with contextlib.closing(Pipeline(batches, layer, threads)) as pipeline:
+        yield from attrs.evolve(predictor, layer=pipeline).predict_streaming(pipeline)

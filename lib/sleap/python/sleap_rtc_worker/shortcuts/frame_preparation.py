@@ -1,19 +1,18 @@
-"""Reads and prepares batches with `fast_pictures.py`, once that has matched sleap-nn.
+"""Stacks and prepares batches with `fast_pictures.py`, once that has matched sleap-nn.
 
 sleap-nn prepares the first batches of each shape itself, and again the first that are not blank. The
 later ones get the same memory layout, from which a GPU chooses its algorithm, and the same scales.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 import numpy as np
 import torch
 from sleap_nn.data.normalization import convert_to_grayscale
 from sleap_nn.data.resizing import apply_sizematcher, resize_image
-from sleap_nn.inference.providers import Batch
 
-from ..fixes.lost_colour import colour_keeper, has_colour
+from ..prediction.pictures import Stack, stack_plainly
 from ..upstream.patching import patched_copy
 from .checked_calls import checked
 from .fast_pictures import padded_like, resized_planes, stack_into
@@ -49,38 +48,27 @@ def has_size(frames: Any, size: Sequence["int | None"]) -> bool:
     return all(side in (None, given) for side, given in zip(size, frames.shape[-2:]))
 
 
-def read_batches(backend: Any, frames: Sequence[int], batch_size: int) -> Iterator[Any]:
-    """Yields what `VideoProvider._read_batches` does, for a `MediaVideo`."""
-    is_grey = is_read_as_grey = backend.shape[-1] == 1
-    may_have_colour = colour_keeper().doubts(backend)
+def fast_stack() -> Stack:
+    """Returns a function that does the work of `stack_plainly` with one copy, for RGB pictures."""
     layouts: dict[object, dict[str, Any]] = {}
 
-    def shapes_of(pictures: list[Any]) -> tuple[object, ...]:
+    def shapes_of(pictures: list[Any], is_grey: bool) -> tuple[object, ...]:
         return is_grey, *map(shape_of, pictures)
 
-    def stack_plainly(pictures: list[Any]) -> Any:
-        batch = np.stack([picture[..., [0]] if is_grey else picture for picture in pictures])
-        layouts[shapes_of(pictures)] = {
-            "shape": batch.shape,
-            "dtype": batch.dtype,
-            "strides": batch.strides,
-        }
+    def stack_and_note(pictures: list[Any], is_grey: bool) -> Any:
+        batch = stack_plainly(pictures, is_grey)
+        layout = {"shape": batch.shape, "dtype": batch.dtype, "strides": batch.strides}
+        layouts[shapes_of(pictures, is_grey)] = layout
         return batch
 
-    def stack_frames(pictures: list[Any]) -> Any:
-        stack_into(batch := np.ndarray(**layouts[shapes_of(pictures)]), pictures)
+    def stack_frames(pictures: list[Any], is_grey: bool) -> Any:
+        stack_into(batch := np.ndarray(**layouts[shapes_of(pictures, is_grey)]), pictures)
         return batch
 
-    def kind_of_pictures(pictures: list[Any]) -> tuple[object, ...]:
-        return shapes_of(pictures), frozenset(is_blank(picture[..., 0]) for picture in pictures)
+    def kind_of_pictures(pictures: list[Any], is_grey: bool) -> tuple[object, ...]:
+        return shapes_of(pictures, is_grey), frozenset(is_blank(one[..., 0]) for one in pictures)
 
-    stack = checked(SHORTCUT, stack_frames, kind_of_pictures, CHECKED_BATCHES)(stack_plainly)
-    for start in range(0, len(frames), batch_size):
-        numbers = frames[start : start + batch_size]
-        pictures = [backend._read_frame(number) for number in numbers]
-        is_grey = is_read_as_grey and not (may_have_colour and any(map(has_colour, pictures)))
-        images = stack(pictures)
-        yield Batch(images, np.array(numbers, np.int64), np.zeros(len(numbers), np.int64))
+    return checked(SHORTCUT, stack_frames, kind_of_pictures, CHECKED_BATCHES)(stack_and_note)
 
 
 class Preparation:

@@ -1,4 +1,4 @@
-"""Recognizes the models that predict nothing but poses, and from nothing but the picture."""
+"""Recognizes the models that predict nothing but poses."""
 
 from typing import Any
 
@@ -12,10 +12,21 @@ TOP_DOWN_LAYERS = ("TopDownLayer", "TopDownMultiClassLayer")
 
 
 def is_pose_layer(layer: Any) -> bool:
-    """Tiled and exported models have other layers, and one half of a pair reads the labels."""
+    """Tiled and exported models prepare their pictures otherwise, and half a pair reads the labels."""
     if type(layer).__name__ in TOP_DOWN_LAYERS:
         is_usual = layer.bbox_crop is None and not layer.centered_instance_layer.use_gt_peaks
         return is_usual and is_pose_layer(layer.centroid_layer)
     return type(layer).__name__ in WHOLE_FRAME_LAYERS and not getattr(
         layer, "use_gt_centroids", False
+    )
+
+
+def has_only_poses(predictor: Any) -> bool:
+    """Masks, boxes, centroids and identities are saved in tables that refer to all frames at once."""
+    layer = getattr(predictor.layer, "inner", predictor.layer)
+    return (
+        type(layer).__name__.removeprefix("Exported") in (*WHOLE_FRAME_LAYERS, *TOP_DOWN_LAYERS)
+        and getattr(layer, "bbox_crop", None) is None
+        and getattr(layer, "class_output", "track") == "track"
+        and predictor.emit_centroid == "instance"
     )

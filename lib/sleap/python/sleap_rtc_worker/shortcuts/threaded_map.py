@@ -1,7 +1,7 @@
-"""Applies a function to a stream on other threads, while the caller works on its earlier results."""
+"""Works on a stream on other threads, while the caller works on its earlier results."""
 
 import collections
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Generator, Iterable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import TypeVar
 
@@ -21,3 +21,15 @@ def threaded_map(
                 yield pending.popleft().result()
         while pending:
             yield pending.popleft().result()
+
+
+def read_ahead(items: Iterator[Item], count: int) -> Generator[Item, None, None]:
+    """Reads up to `count` items ahead on another thread. None of them may be None."""
+    with ThreadPoolExecutor(1) as pool:
+        pending = collections.deque(pool.submit(next, items, None) for _ in range(count))
+        try:
+            while (item := pending.popleft().result()) is not None:
+                pending.append(pool.submit(next, items, None))
+                yield item
+        finally:
+            pool.shutdown(cancel_futures=True)

@@ -51,8 +51,8 @@ def spare_predictions() -> None:
         score.write("900")
 
 
-def reserve_memory(needed: int, is_alone: bool) -> None:
-    folder = os.environ.get(GRANTS_VARIABLE)
+def reserve_memory(needed: int) -> None:
+    folder, is_alone = os.environ.get(GRANTS_VARIABLE), "SLEAP_RTC_ALONE" in os.environ
     if folder is None or (needed < RESERVED_BYTES_MIN and not is_alone):
         return
     token = os.urandom(8).hex()
@@ -71,5 +71,4 @@ def admit_stage(path: str, cost: Size, extra_bytes: int = 0) -> None:
     """Waits until a stage may work on the predictions in `path`."""
     if GRANTS_VARIABLE in os.environ:
         spare_predictions()
-        needed = size_of_file(path).bytes_at(cost) + extra_bytes
-        reserve_memory(needed, "SLEAP_RTC_ALONE" in os.environ)
+        reserve_memory(size_of_file(path).bytes_at(cost) + extra_bytes)

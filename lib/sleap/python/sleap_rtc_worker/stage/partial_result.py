@@ -1,18 +1,15 @@
-"""Marks predictions that lack frames because their job was stopped.
+"""Marks predictions that lack frames because their job was stopped or has failed.
 
 The mark is a file beside them, for the later stages and the worker, and an entry in their
 provenance, which stays with them under any name. `result_files.ts` has the same names.
 """
 
 import json
-import os
 from pathlib import Path
 from typing import Any, TypedDict
 
 PARTIAL_NAME = ".partial-result"
 PARTIAL_KEY = "sleap_rtc_partial"
-# The batches that `track --resume` need not predict again. It is one of the results.
-CHECKPOINT_NAME = "sleap-rtc-checkpoint.bin"
 
 
 class Partial(TypedDict):
@@ -38,7 +35,3 @@ def with_partial(provenance: dict[str, Any], predictions: str) -> dict[str, Any]
     inherited = provenance.get("input_provenance", {}).get(PARTIAL_KEY)
     partial = read_partial(predictions) or inherited
     return {**provenance, PARTIAL_KEY: partial} if partial else provenance
-
-
-def checkpoint_beside(predictions: str) -> str:
-    return os.path.join(os.path.dirname(predictions), CHECKPOINT_NAME)

@@ -15,7 +15,7 @@ class ProcessState:
 PROCESS = ProcessState()
 
 
-class NeedsOwnFork(Exception):
+class NeedsOwnFork(BaseException):
     """Starts a program again in a new fork. One that has used CUDA or threads cannot fork safely."""
 
 

@@ -9,9 +9,8 @@ from dataclasses import dataclass
 from typing import Literal, TypedDict
 
 
-class Reuse(TypedDict, total=False):
+class Reuse(TypedDict):
     role: Literal["model", "results"]
-    obstacle: str
 
 
 class OptionalStage(TypedDict, total=False):
@@ -52,35 +51,25 @@ class ConversionOrder:
     converted: str
 
 
-@dataclass(frozen=True)
-class TrackingOrder:
-    allows_blocks: bool
-
-
-@dataclass(frozen=True)
-class ShardOrder:
-    video: str
-    predictions: str
-    record: str
+class ShardOrder(TypedDict):
     index: int
     count: int
     batch_size: int
-    frames: list[int] | None
 
 
 @dataclass(frozen=True)
-class MergeOrder:
-    video: str
+class PredictionOrder:
+    source: str
+    models: list[str]
+    frames: str | None
     predictions: str
-    record: str
-    count: int
-    shards: str
-    notice: str
-    warnings: str
-    keeps_empty_frames: bool
-    can_spool: bool
-    allows_blocks: bool
-    tracking: list[str] | None
+    records: str
+    shard: ShardOrder | None
+    merged: list[str]
+    only_saves: bool
+    releases_gpu: bool
+    cores: int | None
+    digests: dict[str, str]
 
 
 @dataclass(frozen=True)

@@ -20,6 +20,10 @@ def keeps_frames() -> bool:
     return KEEPS_FRAMES_VARIABLE in os.environ
 
 
+def is_requested() -> bool:
+    return os.path.exists(os.environ.get("SLEAP_RTC_STOP_REQUEST", ""))
+
+
 class NothingPredicted(SystemExit):
     def __init__(self) -> None:
         super().__init__("The job was stopped before its first frame")
@@ -27,7 +31,8 @@ class NothingPredicted(SystemExit):
 
 class StopRequest:
     def __init__(self) -> None:
-        self._is_signalled = False
+        # A job that runs again after its stop gets no signal before its first batch.
+        self._is_signalled = keeps_frames() and is_requested()
         self._forward: Callable[[int], object] | None = None
 
     def forward_with(self, forward: Callable[[int], object]) -> None:
@@ -38,7 +43,7 @@ class StopRequest:
     def is_made(self) -> bool:
         # Windows has no signal that a program can catch.
         if sys.platform == "win32" and keeps_frames():
-            return os.path.exists(os.environ["SLEAP_RTC_STOP_REQUEST"])
+            return is_requested()
         return self._is_signalled
 
     def receive(self, number: int, _frame: object) -> None:
@@ -57,7 +62,7 @@ def accept_stop() -> StopRequest:
 
 
 def report_uncounted(phase: Phase) -> None:
-    """Says that this sleap-nn gives no counts, and so cannot end early. The worker then refuses a stop.
+    """Says that this program gives no counts, and so cannot end early. The worker then refuses a stop.
 
     One that was requested before is ignored, because it would discard the frames.
     """

@@ -25,16 +25,13 @@ class Feature:
     # Of that package: `any`, `>=VERSION`, or the releases with which `test` has passed.
     versions: str | list[str]
     test: str
-    # Other features, whose names it needs too.
-    needs: list[str] = field(default_factory=list)
     # The reason for each name that it replaces, and for each that it calls or imitates.
     patches: dict[str, str] = field(default_factory=dict)
     uses: dict[str, str] = field(default_factory=dict)
 
     @property
     def names(self) -> list[str]:
-        needed = (name for other in self.needs for name in FEATURES[other].names)
-        return [*self.patches, *self.uses, *needed]
+        return [*self.patches, *self.uses]
 
 
 FEATURES = {

@@ -141,12 +141,9 @@ class ForkPool:
             self._finish(client, -signal.SIGKILL)
             return
         client.request, client.descriptors = received
-        preface = client.request["preface"] = list(self._printed.items())
+        client.request["preface"] = list(self._printed.items())
         if self._may_reuse:
-            client.role, untested = choose_role(client.request["reuse"])
-            if untested is not None:
-                notice = f"Loading the model for each video: reuse is untested with {untested}\n"
-                preface.append((1, os.fsencode(notice)))
+            client.role = choose_role(client.request["reuse"])
         client.send(b".")
 
     def _check_fork(self, client: Client, fork: Fork, is_readable: bool) -> None:

@@ -4,7 +4,7 @@ import enum
 import sys
 
 from ..stage.stage_order import Reuse
-from ..upstream.availability import has_version, is_turned_off, missing_name
+from ..upstream.availability import has_version, is_turned_off
 
 
 class Role(enum.Enum):
@@ -12,7 +12,7 @@ class Role(enum.Enum):
     MODEL = enum.auto()
     # Measures and exports predictions, without a GPU.
     RESULTS = enum.auto()
-    # Tracks one long video, which the MODEL fork predicts.
+    # Tracks and saves one long video, which the MODEL fork predicts.
     TRACKER = enum.auto()
     # Runs any one program, which may use the GPU.
     SINGLE = enum.auto()
@@ -22,19 +22,9 @@ class Role(enum.Enum):
         return self in (Role.MODEL, Role.RESULTS)
 
 
-def choose_role(reuse: "Reuse | None") -> "tuple[Role, str | None]":
-    """Also returns the option that keeps a prediction from reusing its model, if any."""
+def choose_role(reuse: "Reuse | None") -> Role:
     # If the imports have failed, the program must report that, and not the server.
     is_imported = "sleap_nn.inference.loaders" in sys.modules
-    if (
-        reuse is None
-        or not is_imported
-        or not has_version("kept_model")
-        or is_turned_off("kept_model")
-    ):
-        return Role.SINGLE, None
-    if name := missing_name("kept_model"):
-        return Role.SINGLE, f"a sleap-nn that lacks {name}"
-    if "obstacle" in reuse:
-        return Role.SINGLE, reuse["obstacle"]
-    return (Role.MODEL if reuse["role"] == "model" else Role.RESULTS), None
+    if reuse and is_imported and has_version("kept_model") and not is_turned_off("kept_model"):
+        return Role.MODEL if reuse["role"] == "model" else Role.RESULTS
+    return Role.SINGLE

@@ -14,7 +14,6 @@ import types
 import warnings
 from typing import TYPE_CHECKING
 
-from ..shortcuts.kept_model import KeptModel
 from ..stage.program_state import PROCESS, NeedsOwnFork
 from ..upstream.patching import undo_patches
 from .fork_growth import MB, GrowthWatch
@@ -87,8 +86,6 @@ def run_and_undo(request: "Request", descriptors: list[int]) -> bytes:
 def run_in_turn(server: socket.socket, role: Role) -> None:
     PROCESS.is_reused = True
     growth, is_first = GrowthWatch(MODEL_BYTES if role is Role.MODEL else 0), True
-    if role is Role.MODEL:
-        KeptModel().install()
     while received := receive_request(server):
         answer = run_and_undo(*received)
         if answer == SUCCEEDED:

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 SIGNALS = (_signal.SIGINT, _signal.SIGTERM)
 STREAMS = (1, 2)
-# The streams, and a spool.
+# The streams, and the link to a follower.
 DESCRIPTORS_MAX = 3
 ANSWER_BYTES_MAX = 8
 # A request begins with its length.

@@ -1,4 +1,4 @@
-"""The format of a prediction's checkpoints: a sequence of records, one for each batch.
+"""The format of predicted frames before they are saved: a sequence of records, one for each batch.
 
 A record has a header, the keys of its frames, and what sleap-nn's network and filters made of them.
 Files can be joined by concatenation. A record holds only plain values, so reading one runs no code.
@@ -8,7 +8,7 @@ import io
 import pickle
 import struct
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import IO, Any, NamedTuple
 
 import attrs
@@ -19,9 +19,12 @@ from sleap_nn.inference.outputs import Outputs
 from ..poses.arrays import Integers
 from ..upstream.availability import installed_version
 
-# The checksum of the writer's format and version, the number of frames, and the size of the rest.
+# The writer, the number of frames, and the size of the rest.
 HEADER = struct.Struct("<3I")
-WRITER = zlib.crc32(f"1 {installed_version('prediction_hook')}".encode())
+# The checksum of the format's number and of sleap-nn's version, with which poses may differ.
+WRITER, WRITER_0_8 = (
+    zlib.crc32(f"{number} {installed_version('prediction_loop')}".encode()) for number in (2, 1)
+)
 KEY = np.dtype("<i8")
 FRAME_BITS = 40
 
@@ -29,10 +32,20 @@ FRAME_BITS = 40
 class Record(NamedTuple):
     keys: Integers
     packed: bytes
+    writer: int = WRITER
 
     def write(self, file: IO[bytes]) -> None:
         header = HEADER.pack(WRITER, len(self.keys), len(self.packed))
         file.write(header + self.keys.tobytes() + self.packed)
+
+    @property
+    def is_intact(self) -> bool:
+        """A power cut may leave zeros in a file."""
+        try:
+            zlib.decompress(self.packed)
+        except zlib.error:
+            return False
+        return True
 
 
 def frame_keys(videos: Any, frames: Any) -> Integers:
@@ -40,13 +53,28 @@ def frame_keys(videos: Any, frames: Any) -> Integers:
     return keys
 
 
+def split_keys(keys: Integers) -> tuple[Integers, Integers]:
+    """Returns the videos and the frames."""
+    return keys >> FRAME_BITS, keys % 2**FRAME_BITS
+
+
 def read_records(file: IO[bytes]) -> Iterator[Record]:
-    """Omits those of another version of sleap-nn, whose poses may differ."""
-    while header := file.read(HEADER.size):
-        writer, count, size = HEADER.unpack(header)
-        record = Record(np.frombuffer(file.read(count * KEY.itemsize), KEY), file.read(size))
-        if writer == WRITER:
-            yield record
+    """Ends before a record that is incomplete, and leaves the file at that record's start."""
+    while True:
+        start, header = file.tell(), file.read(HEADER.size)
+        writer, count, size = HEADER.unpack(header) if len(header) == HEADER.size else (0, 0, 0)
+        keys, packed = file.read(count * KEY.itemsize), file.read(size)
+        if size == 0 or len(packed) < size or len(keys) < count * KEY.itemsize:
+            file.seek(start)
+            return
+        yield Record(np.frombuffer(keys, KEY), packed, writer)
+
+
+def records_at(path: str, offsets: Iterable[int]) -> Iterator[Record]:
+    with open(path, "rb") as file:
+        for offset in offsets:
+            file.seek(offset)
+            yield next(read_records(file))
 
 
 class Packer(pickle.Pickler):

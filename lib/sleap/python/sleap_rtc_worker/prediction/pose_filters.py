@@ -1,24 +1,18 @@
 """Filters existing predictions before they are tracked, as `sleap-nn track` does.
 
-Without a model, `sleap-nn predict` ignores its filter options. Jobs run it all the same, because
-`track` decodes every frame of the video, and lacks the newer trackers.
+Without a model, `sleap-nn predict` ignores its filter options.
 """
 
-import gc
 from collections.abc import Mapping
 from typing import Any
 
-from ..hooks.tracking_hook import hook_tracking
-from ..upstream.availability import require_names
-from . import prediction_entry
+import numpy as np
+from sleap_io import PredictedInstance
+from sleap_nn.inference import postprocessing as filters
 
 
 def without_overlaps(poses: list[Any], method: str, threshold: float) -> list[Any]:
     """A user's label displaces predictions with the score 1, as in `track`, but is never removed."""
-    import numpy as np
-    from sleap_io import PredictedInstance
-    from sleap_nn.inference import postprocessing as filters
-
     scores = np.array([filters._instance_score(pose) for pose in poses])
     if method == "oks":
         kept = filters._nms_greedy_oks([pose.numpy() for pose in poses], scores, threshold)
@@ -31,8 +25,6 @@ def without_overlaps(poses: list[Any], method: str, threshold: float) -> list[An
 
 def apply_filters(labels: Any, options: Mapping[str, Any]) -> None:
     """The order matters: a pose that a later filter removes has already displaced its duplicates."""
-    from sleap_nn.inference import postprocessing as filters
-
     if options["filter_overlapping"]:
         overlap = options["filter_overlapping_method"], options["filter_overlapping_threshold"]
         for frame in labels.labeled_frames:
@@ -44,19 +36,3 @@ def apply_filters(labels: Any, options: Mapping[str, Any]) -> None:
     filters.filter_by_node_confidence(
         labels, options["filter_min_mean_node_score"], options["filter_min_instance_score"]
     )
-
-
-def filter_before_tracking() -> None:
-    # The import creates a million lasting objects. `prediction_entry.py` turns collection on again.
-    gc.disable()
-    import click
-
-    require_names("prediction_filters")
-    hook_tracking().before.append(
-        lambda labels: apply_filters(labels, click.get_current_context().params)
-    )
-
-
-def main(*args: str) -> None:
-    filter_before_tracking()
-    prediction_entry.main(*args)

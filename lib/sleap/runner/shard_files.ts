@@ -1,0 +1,9 @@
+/** Names what the shards of a video pass to their merge, besides their records. */
+
+/** The file in which a shard describes the frames that it has read. `shard.py` has the same name. */
+export const SHARD_DESCRIPTION = "shard.json";
+
+/** Returns the folder of each shard's results among the inputs of the merge. */
+export function shardFolders(count: number): string[] {
+  return Array.from({ length: count }, (_, index) => `shards/${index + 1}`);
+}
