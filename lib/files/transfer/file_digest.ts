@@ -69,19 +69,21 @@ export function sha256Of(hex: string): Sha256 {
  *
  * @param leftOut Called for each file that cannot be sent, with the reason.
  * @param beat Called after each read. It can abort by throwing.
+ * @param isWanted Selects the files by their paths. The others are not read.
  * @throws {Error} If the folder cannot be read.
  */
 export async function describeFolder(
   folder: string,
   leftOut: (path: string, why: string) => void = () => {},
   beat: () => void = () => {},
+  isWanted: (path: string) => boolean = () => true,
 ): Promise<Manifest> {
   const files: FileEntry[] = [];
   const keys = new Set<string>();
   let listBytes = utf8Length(JSON.stringify({ files }));
   let bytes = 0;
   const depth = (path: string) => path.split("/").length;
-  const paths = (await pathsUnder(folder, "")).toSorted();
+  const paths = (await pathsUnder(folder, "")).filter(isWanted).toSorted();
   for (const path of paths.toSorted((one, other) => depth(one) - depth(other))) {
     const named = decode(path, relativePathSchema);
     if (!named.ok) {

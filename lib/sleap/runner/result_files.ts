@@ -92,7 +92,10 @@ export const PARTIAL_MARK_NAME = ".partial-result";
 
 /** Begins the name of each result of such a prediction. */
 export const PARTIAL_PREFIX = "partial.";
-/** The result with the batches that `track --resume` need not predict again. */
+/**
+ * The records of a prediction: the batches that no later attempt need predict again. They are among the
+ * results only if those lack frames.
+ */
 export const FRAMES_CHECKPOINT_NAME = "sleap-rtc-checkpoint.bin";
 
 /** Returns whether the file is named like the predictions of a stopped job. */
@@ -102,7 +105,7 @@ export function isPartialPredictions(path: string): boolean {
 
 /** Returns whether the file is a job's {@linkcode FRAMES_CHECKPOINT_NAME}, under the name that it was saved as. */
 export function isFramesCheckpoint(path: string): boolean {
-  return /(?:^|[/.])sleap-rtc-checkpoint(?:\.job-[a-z0-9]+)?\.bin$/.test(path);
+  return /(?:^|[/.])sleap-rtc-checkpoint(?:\.\d+)?(?:\.job-[a-z0-9]+)?\.bin$/.test(path);
 }
 
 /** Returns the name in the output of a converted configuration of SLEAP 1.4. It is not a result. */

@@ -36,6 +36,7 @@ import {
 import { EXPORT_REVISION, hasExports } from "../../sleap/runner/prediction_export.ts";
 import { KEEPS_FRAMES_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
+import { isFramesCheckpoint } from "../../sleap/runner/result_files.ts";
 import { GPU_UNNEEDED, type RunnerJob } from "../../sleap/runner/runner.ts";
 import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
@@ -450,7 +451,7 @@ export class JobRun {
     if (request !== "cancel" && await outlastHiccup(() => hasLostNames(this.#folder))) {
       return this.#lost(POWER_CUT);
     }
-    await this.#removeWorkFiles(spec);
+    await this.#removeWorkFiles(() => runnerJobOf(spec).workFiles ?? []);
     const isPartial = await outlastHiccup(() => takePartialMark(this.#folder));
     const outcomes = await outlastHiccup(() => takeOutcomes(this.#folder.output));
     // A cancelled job has no results.
@@ -510,7 +511,10 @@ export class JobRun {
       const job = runnerJobOf(spec);
       if (judged.exitCode !== 0) await this.#discardUnfinished(job);
       if (isPartial && !job.isShard) await outlastHiccup(() => namePartialResults(this.#folder));
-      const results = await outlastHiccupIn(this.#folder.path, () => this.#describeResults());
+      const keepsRecords = isPartial || job.isShard === true;
+      const isResult = (path: string) => keepsRecords || !isFramesCheckpoint(path);
+      const { output, path } = this.#folder;
+      const results = await outlastHiccupIn(path, () => this.#describeResults(isResult));
       const stopped = await outlastHiccup(() => stoppedModels(this.#folder, job));
       // A stop after a prediction's last frame costs only exports, which have their own warnings.
       const isWhole = job.keptFrames !== undefined && judged.exitCode === 0;
@@ -536,7 +540,9 @@ export class JobRun {
       const device = devices.slice(0, DEVICES_MAX).join("+");
       if (verdict.type !== "done") return verdict;
       // The verdict vouches for the results, which the worker has edited since the supervisor's flush.
-      await syncTree(this.#folder.output);
+      await syncTree(output);
+      // Until now, the records were the only safe copy of the frames.
+      await this.#removeWorkFiles(() => namesInSync(output).filter((name) => !isResult(name)));
       const exportRevision = (await this.#folder.run.plan())?.export_revision;
       return {
         ...verdict,
@@ -553,11 +559,13 @@ export class JobRun {
     }
   }
 
-  async #describeResults(): Promise<Manifest> {
+  async #describeResults(isResult: (path: string) => boolean): Promise<Manifest> {
     const leftOut: string[] = [];
-    const results = await describeFolder(this.#folder.output, (path, why) => {
+    const leaveOut = (path: string, why: string) => {
       leftOut.push(`${JSON.stringify(path.slice(0, LEFT_OUT_NAME_MAX))} (${why})`);
-    }, () => this.#requireWanted());
+    };
+    const beat = () => this.#requireWanted();
+    const results = await describeFolder(this.#folder.output, leaveOut, beat, isResult);
     if (leftOut.length > 0) await this.#folder.markOmitted();
     this.#reportOmitted(leftOut);
     return results;
@@ -577,11 +585,9 @@ export class JobRun {
     );
   }
 
-  async #removeWorkFiles(spec: JobSpec): Promise<void> {
+  async #removeWorkFiles(names: () => readonly string[]): Promise<void> {
     try {
-      for (const name of runnerJobOf(spec).workFiles ?? []) {
-        await removeIfPresent(join(this.#folder.output, name));
-      }
+      for (const name of names()) await removeIfPresent(join(this.#folder.output, name));
     } catch (error) {
       this.#options.handlers.warned(`Cannot remove the job's work files: ${errorMessage(error)}`);
     }

@@ -1,7 +1,7 @@
 /** Tests ending a run whose preparation hangs or fails, whose trainer is writing its result, or ignores its GPU. */
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
@@ -135,6 +135,39 @@ Deno.test({
       equal(await isTrainerInUse(installation), false);
     }),
 });
+
+const RECORDS = "sleap-rtc-checkpoint.bin";
+const recordings: [what: string, spec: JobSpec, script: string, wanted: string[]][] = [
+  ["a whole prediction", TRACKING, `touch predictions.slp ${RECORDS}`, ["predictions.slp"]],
+  [
+    "a training's second prediction",
+    SPEC,
+    "touch best.ckpt predictions.2.slp sleap-rtc-checkpoint.2.bin",
+    ["best.ckpt", "predictions.2.slp"],
+  ],
+  ["a prediction that leaves nothing else", TRACKING, `touch ${RECORDS}`, [RECORDS]],
+  ["a failed prediction", TRACKING, `touch ${RECORDS}; exit 1`, [RECORDS]],
+];
+for (const [what, spec, script, wanted] of recordings) {
+  Deno.test(`job run: the output of ${what} is ${wanted.join(" and ")}`, {
+    ignore: Deno.build.os === "windows",
+  }, () =>
+    withFolder(async (folder) => {
+      const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
+      await Deno.mkdir(job.output, { recursive: true });
+      const paths = job.pathsWith(new Map());
+      await Deno.writeTextFile(paths.names, "[]");
+      const trainer = join(folder, "sleap-nn");
+      const text = `#!/bin/sh\ncd '${job.output}'\n${script}\n`;
+      await Deno.writeTextFile(trainer, text, { mode: 0o755 });
+      await using labels = new ForeignLabels();
+      const prepare = () => Promise.resolve(paths);
+      const verdict = await startRun(job, spec, { labels, trainer, prepare }).verdict;
+      const listed = verdict?.type === "done" && verdict.results.files.map(({ path }) => path);
+      deepEqual(listed, wanted.includes(RECORDS) ? false : wanted);
+      deepEqual(readdirSync(job.output).toSorted(), wanted);
+    }));
+}
 
 const terminations: [what: string, script: string][] = [
   ["dies of SIGTERM", "kill -TERM $$"],
