@@ -21,8 +21,10 @@ import av
 import cv2
 import numpy as np
 import sleap_io as sio
+from sleap_nn.cli import cli
+from sleap_rtc_worker.prediction.job import run_order
 from sleap_rtc_worker.programs import measure_quality
-from sleap_rtc_worker.programs.exact_prediction import predict_exactly, run_sleap_nn
+from sleap_rtc_worker.stage.stage_order import PredictionOrder
 from sleap_rtc_worker.upstream.patching import undo_patches
 
 CLEAN, SPOILED = 5, 3
@@ -169,8 +171,19 @@ def train(folder: Path, recording: Any = None) -> Path:
         config = config.replace("EPOCHS", "14" if recording is None else "8")
         config = config.replace("LABELS", str(labels)).replace("FOLDER", str(folder))
         (folder / "model.yaml").write_text(config)
-        run_sleap_nn(["train", "--config-name", "model.yaml", "--config-dir", str(folder)])
+        words = ["train", "--config-name", "model.yaml", "--config-dir", str(folder)]
+        cli(words, standalone_mode=False)
     return folder / "model"
+
+
+def predict(video: Path, model: Path, predictions: Path, options: list[str]) -> None:
+    records = predictions.with_suffix(".bin")
+    order = PredictionOrder(str(video), [str(model)], str(predictions), str(records))
+    try:
+        run_order(order, options)
+    finally:
+        undo_patches()
+        records.unlink(missing_ok=True)
 
 
 def animal_mask(image: Any, radius: int, near: Any) -> tuple[Any, Any]:
@@ -238,7 +251,6 @@ def main(source: str, first: str, count: str, path: str, assets: str = "") -> No
         halves = np.array_split(recording, 2)
         test_model = Path(assets, "model_ckpts", "minimal_instance_single_instance")
         model = train(folder, halves[0]) if source == "flies" else test_model
-    options = ["--model_paths", str(model), *(["--tracking"] if animals > 1 else [])]
     (folder / "names.json").write_text("[]")
     order = {"range": [0, None], "keeps_empty_frames": True}
     videos = []
@@ -271,10 +283,7 @@ def main(source: str, first: str, count: str, path: str, assets: str = "") -> No
                 os.truncate(video, int(video.stat().st_size * rng.uniform(0.6, 0.95)))
             # A video that cannot be opened has no predictions, which the table flags too.
             with contextlib.suppress(Exception, SystemExit):
-                predict_exactly(
-                    ["predict", "--data_path", str(video), "-o", str(predictions), *options]
-                )
-            undo_patches()
+                predict(video, model, predictions, ["--tracking"] if animals > 1 else [])
         if predictions.exists():
             files = {"predictions": predictions, "names": folder / "names.json", "record": record}
             measure_quality.main(json.dumps({**order, "source": "", **files}, default=str))

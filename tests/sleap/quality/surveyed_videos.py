@@ -16,8 +16,7 @@ import sleap_io as sio
 from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, open_exactly
 from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
 from sleap_rtc_worker.programs import measure_quality
-from sleap_rtc_worker.programs.exact_prediction import start_survey
-from sleap_rtc_worker.quality.picture_survey import save_surveys
+from sleap_rtc_worker.quality.picture_survey import Surveyor, save_surveys
 from sleap_rtc_worker.stage.survey_file import SURVEY_NAME
 
 FRAMES, WIDTH, HEIGHT = 600, 640, 360
@@ -75,10 +74,11 @@ def film_quietly(name, frozen=()):
 def survey(path, count, part):
     video = open_exactly(path)
     video.limit(LAST_FRAME)
-    found = start_survey(video, range(count))
+    surveyor = Surveyor(range(count))
     for frame in part:
-        video.read(frame)
-    return found
+        if (image := video.read(frame)) is not None:
+            surveyor.see(frame, image)
+    return surveyor.survey
 
 
 def measure():

@@ -37,9 +37,7 @@ SINGLE, RECORDS = ["single_instance"], "kept.bin"
 def against_sleap_nn(heads, path, *options):
     args = arguments(heads, 1, 1.0, path, *options)
     expected, _ = predict(args, run=run_sleap_nn)
-    assert any(len(expected.get(x, "")) > 2 for x in ("instances", "bboxes/x1", "masks/video")), (
-        args
-    )
+    assert any(x.instances or x.bboxes or x.masks or x.centroids for x in sio.load_slp("out.slp"))
     return differences(expected, predict(args, off="fast_feeding")[0])
 
 
@@ -163,7 +161,7 @@ cases = {
         "0.1",
         "--tracking",
     ),
-    "embeddings": (["embedding"], project, "--save_embeddings", "slp", "--tracking"),
+    "embeddings": ([*SINGLE, "embedding"], short, "--save_embeddings", "slp", "--tracking"),
     "options": (
         PAIR,
         short,

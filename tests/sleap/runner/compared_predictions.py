@@ -30,7 +30,11 @@ from sleap_nn.training.model_trainer import ModelTrainer
 
 RANDOM = np.random.default_rng(1)
 PAIR = ("centroid", "centered_instance")
-WITHOUT_POSES = ("bbox_centernet", "bottomup_segmentation", "embedding")
+WITHOUT_POSES = {
+    "bbox_centernet": ("center", "size", "offset"),
+    "bottomup_segmentation": ("segmentation", "center", "offsets"),
+    "embedding": ("embedding",),
+}
 
 
 def pictures(count, height, width, channels):
@@ -79,7 +83,9 @@ def model(head, channels, scale):
         "multi_class_bottomup": {"class_maps": maps},
         "multi_class_topdown": {"class_vectors": {"output_stride": 8}},
     }
-    heads = {"confmaps": maps, **others.get(head, {})} if head not in WITHOUT_POSES else {}
+    heads = {"confmaps": maps, **others.get(head, {})}
+    if head in WITHOUT_POSES:
+        heads = {name: {"output_stride": 4} for name in WITHOUT_POSES[head]}
     trained_on = labels("train.slp", video(channels), animals=1 + (head != "single_instance"))
     colour = {"ensure_rgb": channels == 3, "ensure_grayscale": channels == 1}
     config = ModelTrainer.get_model_trainer_from_config(
@@ -87,6 +93,7 @@ def model(head, channels, scale):
             {
                 "data_config": {
                     "train_labels_path": [trained_on],
+                    "identity": {"track_names_are_global": True},
                     "preprocessing": {**colour, "scale": scale, "crop_size": 32},
                 },
                 "model_config": {
@@ -130,7 +137,7 @@ def contents(path):
         file.visititems(add)
         found["format"] = file["metadata"].attrs["format_id"]
     saved = sio.load_slp(path)
-    ignored = re.compile(r"timestamp|seconds|^source_file|^filename|^shards")
+    ignored = re.compile(r"timestamp|seconds|^source_file|^filename|^shards|^input_provenance")
     provenance = {name: x for name, x in saved.provenance.items() if not ignored.search(name)}
     return {**found, **provenance, "skeletons": repr(saved.skeletons)}
 

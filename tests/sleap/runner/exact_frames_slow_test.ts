@@ -3,13 +3,14 @@
  */
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { join } from "node:path";
 import { z } from "zod";
 import { isNotice } from "../../../lib/sleap/runner/stage_title.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
-import { sleapPython } from "../../support/sleap_python.ts";
-import UNEVEN_VIDEOS from "./uneven_videos.py" with { type: "text" };
+import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 
+const UNEVEN_VIDEOS = join(import.meta.dirname ?? ".", "uneven_videos.py");
 const ALL = [...Array(120).keys()];
 const JUMP = /^[^\n]*Frame 80 is counted from the start[^\n]*\n$/;
 
@@ -114,11 +115,17 @@ const findingsSchema = z.object({
 
 Deno.test(
   "frames of uneven videos",
-  { ignore: lacks("sleap-io") },
+  { ignore: lacks("sleap-nn") },
   (test) =>
     withFolder(async (folder) => {
       const lines = [...CASES, ...DAMAGED, ...REFUSED].map(([line]) => line);
-      const output = await sleapPython(UNEVEN_VIDEOS, folder, ...lines);
+      const output = await pythonOutput(
+        Deno.env.get("SLEAP_PYTHON") ?? "",
+        "-B",
+        UNEVEN_VIDEOS,
+        folder,
+        ...lines,
+      );
       const { misread, decoded, usable, unread, failing_disk, predictions } = findingsSchema.parse(
         JSON.parse(output),
       );

@@ -8,8 +8,8 @@ from sleap_rtc_worker.stage.stage_order import PredictionOrder
 from sleap_rtc_worker.upstream.patching import undo_patches
 
 
-def run_loop(args, **fields):
-    """`fields` replace those of the order. Unless they name records, it starts without any."""
+def order_of(args, **fields):
+    """Also returns the options. `fields` replace those of the order. Unless they name records, it has none."""
     parser = argparse.ArgumentParser(allow_abbrev=False)
     for name in ("--data_path", "-o", "--frames"):
         parser.add_argument(name)
@@ -25,14 +25,14 @@ def run_loop(args, **fields):
         "frames": given.frames and str(frames),
         "predictions": given.o,
         "records": str(records),
-        "shard": None,
-        "merged": [],
-        "only_saves": False,
-        "releases_gpu": False,
         "cores": 6,
-        "digests": {},
     }
+    return {**order, **fields}, options
+
+
+def run_loop(args, **fields):
+    order, options = order_of(args, **fields)
     try:
-        run_order(PredictionOrder(**{**order, **fields}), options)
+        run_order(PredictionOrder(**order), options)
     finally:
         undo_patches()

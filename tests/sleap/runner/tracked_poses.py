@@ -1,4 +1,4 @@
-"""Tracks generated poses with sleap-nn's command line. Arguments: FOLDER CASES
+"""Tracks generated poses with sleap-nn or the worker's loop. Arguments: FOLDER CASES
 
 CASES is a JSON list of a number of body parts and a command line. Prints a JSON list with the digest
 of each result, or null where sleap-nn has failed.
@@ -14,6 +14,7 @@ from typing import Any
 
 import numpy as np
 import sleap_io as sio
+from loop_order import run_loop
 from sleap_nn.cli import cli
 
 FRAMES = 12
@@ -42,7 +43,8 @@ def write_poses(parts: int) -> None:
 def tracked(parts: int, line: list[str]) -> "str | None":
     try:
         with contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()):
-            cli.main([*line, "-i", f"{parts}.slp", "-o", "result.slp"], standalone_mode=False)
+            words = [*line, "--data_path", f"{parts}.slp", "-o", "./result.slp"]
+            run_loop(words[1:]) if line[0] == "loop" else cli.main(words, standalone_mode=False)
     except Exception:  # noqa: BLE001 - the test asks only whether it fails
         return None
     rows = [

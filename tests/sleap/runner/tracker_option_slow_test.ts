@@ -20,24 +20,29 @@ import { sleapPython } from "../../support/sleap_python.ts";
 import { sampled } from "../../support/test_size.ts";
 import TRACKED_POSES from "./tracked_poses.py" with { type: "text" };
 
-const FILTERS =
-  "from sleap_rtc_worker.programs.prediction_filters import apply_filters, filter_before_tracking\n";
+/** Lets a program import `loop_order.py`. */
+const WITH_LOOP = `import sys
+sys.dont_write_bytecode = True
+sys.path.append(${JSON.stringify(import.meta.dirname)})
+from loop_order import run_loop
+`;
 const BODY_PARTS = 5;
 
 interface Case {
   readonly options: TrackerSettings;
   readonly parts?: number;
+  /** One of sleap-nn's, or `loop` for the worker's own. */
   readonly command?: string;
 }
 
 /** Returns the digest of each case's tracks, or null if sleap-nn fails. */
-function digests(cases: readonly Case[], prelude = ""): Promise<(string | null)[]> {
+function digests(cases: readonly Case[]): Promise<(string | null)[]> {
   const lines = cases.map(({ options, parts = BODY_PARTS, command = "predict" }) => [
     parts,
     [command, ...trackingOptionArgs({ tracking: true, ...options })],
   ]);
   return withFolder(async (folder) => {
-    const printed = await sleapPython(prelude + TRACKED_POSES, folder, JSON.stringify(lines));
+    const printed = await sleapPython(WITH_LOOP + TRACKED_POSES, folder, JSON.stringify(lines));
     return z.array(z.string().nullable()).parse(JSON.parse(printed.split("\n").at(-1) ?? ""));
   });
 }
@@ -107,8 +112,11 @@ test("an option that is said to have no effect changes no track", async () => {
     { of_window_size: "5", kf_init_frame_count: "2", euclidean_scale: "5" },
   ];
   const facts = { modelTypes: [], input: "labels", mayHaveMasks: false } as const;
-  const cases = [{}, ...ignored].map((options) => ({ options: { ...base, ...options } }));
-  const [plain, ...results] = await digests(cases, `${FILTERS}filter_before_tracking()\n`);
+  const cases = [{}, ...ignored].map((options) => ({
+    options: { ...base, ...options },
+    command: "loop",
+  }));
+  const [plain, ...results] = await digests(cases);
   ok(plain);
   for (const [index, options] of ignored.entries()) {
     const said = ignoredOptionWarnings({ tracking: true, ...base, ...options }, facts, trackFlag);
@@ -132,8 +140,7 @@ test("filtered predictions get the tracks of sleap-nn track", async () => {
     },
   ];
   const results = await digests(
-    ["track", "predict"].flatMap((command) => filters.map((options) => ({ options, command }))),
-    `${FILTERS}filter_before_tracking()\n`,
+    ["track", "loop"].flatMap((command) => filters.map((options) => ({ options, command }))),
   );
   const theirs = results.slice(0, filters.length);
   const ours = results.slice(filters.length);
@@ -144,6 +151,7 @@ test("filtered predictions get the tracks of sleap-nn track", async () => {
 /** Two labels overlap each other, and two predictions whose scores are those of a bottom-up model. */
 const FILTER_CORRECTIONS = `
 import numpy as np, sleap_io as sio
+from sleap_rtc_worker.prediction.pose_filters import apply_filters
 points, skeleton = np.array([[0, 0], [9, 9], [np.nan, np.nan]]), sio.Skeleton(["a", "b", "c"])
 limits = ("visible_nodes", "visible_node_fraction", "mean_node_score", "instance_score")
 for method, strict in [("iou", None), ("oks", None), *(("iou", name) for name in limits)]:
@@ -160,15 +168,13 @@ for method, strict in [("iou", None), ("oks", None), *(("iou", name) for name in
 `;
 
 test("no filter removes a label", async () => {
-  const counts = await sleapPython(FILTERS + FILTER_CORRECTIONS);
+  const counts = await sleapPython(FILTER_CORRECTIONS);
   deepEqual(counts.split("\n"), ["2 1", "2 1", "2 0", "2 0", "2 0", "2 0"]);
 });
 
 /** Arguments: a folder and command lines. Three animals are labelled in frames 0 and 2 of four. */
 const TRACK_LABELS = `
 import contextlib, os, sys, numpy as np, sleap_io as sio
-import sleap_nn.cli, sleap_nn.inference.run, sleap_nn.legacy_predict
-from sleap_rtc_worker.programs.prediction_entry import predict_here
 os.chdir(sys.argv[1])
 sio.save_video(np.zeros((4, 32, 32, 3), np.uint8), "a.mp4")
 video, skeleton = sio.load_video("a.mp4"), sio.Skeleton(["a", "b"])
@@ -181,7 +187,7 @@ counts = []
 for at, line in enumerate(sys.argv[2:]):
     if os.fork() == 0:
         with contextlib.suppress(SystemExit):
-            predict_here(f"{line} --data_path a.slp -o {at}.slp --tracking".split())
+            run_loop(f"{line} --data_path a.slp -o ./{at}.slp --tracking".split())
         os._exit(0)
     os.wait()
     counts.append(os.path.exists(f"{at}.slp") and sum(len(x.user_instances) for x in sio.load_slp(f"{at}.slp")))
@@ -201,13 +207,15 @@ test("no tracker option removes or repeats a label", async () => {
     "--use_flow --frames 0-2",
   ];
   const lines = [
-    ...sampled(classic.map((options) => `predict ${options}`), 2),
-    "predict --tracker bytetrack --max_tracks 1",
-    "predict --link_tracklets --max_tracks 1",
-    "predict --video_index 0 --max_tracks 1",
+    ...sampled(classic, 2),
+    "--tracker bytetrack --max_tracks 1",
+    "--link_tracklets --max_tracks 1",
+    "--video_index 0 --max_tracks 1",
   ];
   await withFolder(async (folder) => {
-    const counts = (await sleapPython(TRACK_LABELS, folder, ...lines)).split("\n").at(-1)?.split(
+    const counts = (await sleapPython(WITH_LOOP + TRACK_LABELS, folder, ...lines)).split("\n").at(
+      -1,
+    )?.split(
       " ",
     );
     deepEqual(lines.map((line, at) => [line, counts?.[at]]).filter(([, kept]) => kept !== "6"), []);

@@ -12,7 +12,6 @@ import os
 import random
 import subprocess
 import sys
-import types
 from fractions import Fraction
 from pathlib import Path
 from unittest import mock
@@ -22,15 +21,18 @@ import cv2
 import imageio_ffmpeg
 import numpy as np
 import sleap_io as sio
+import torch
+from loguru import logger
+from loop_order import run_loop
+from sleap_nn.inference.outputs import Outputs
+from sleap_nn.inference.predictor import Predictor
 from sleap_rtc_worker.fixes import damaged_seeks, exact_frames
-from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, UnknownPlace, open_exactly
+from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, open_exactly
 from sleap_rtc_worker.fixes.video_decoders import Complaints, OpenCvDecoder, decodes_to_corner
 from sleap_rtc_worker.fixes.video_packets import list_packets
+from sleap_rtc_worker.prediction import settings
 from sleap_rtc_worker.programs import measure_quality
-from sleap_rtc_worker.programs.exact_prediction import predict_exactly
-from sleap_rtc_worker.stage.arguments import parse_frames, value_of
 from sleap_rtc_worker.stage.job_warnings import WARNINGS_NAME
-from sleap_rtc_worker.upstream.patching import undo_patches
 
 LENGTH = 120
 B_FRAMES = {"g": "25", "bf": "2"}
@@ -238,7 +240,7 @@ def flags_on_failing_disk(name):
 
 def count_unread(path):
     """Returns how many frames the quality check misses, and the ranges that it calls damaged."""
-    predict(f"{path} -o found.slp")
+    predict(path)
     sio.Labels([sio.LabeledFrame(sio.load_video(path), 0)]).save("found.slp")
     Path("names.json").write_text("[]")
     files = {
@@ -252,31 +254,48 @@ def count_unread(path):
     return [video["frames_expected"] - video["frames_read"], *video["damaged"]["ranges"]]
 
 
+class NumberLayer:
+    """Takes the place of a network. Its one point has the number that the picture shows."""
+
+    def predict(self, images):
+        numbers = torch.tensor([number_of(image) for image in images], dtype=torch.float32)
+        return Outputs(pred_keypoints=numbers.reshape(-1, 1, 1, 1).repeat(1, 1, 1, 2))
+
+
+def load_number_model(**_options):
+    return Predictor(NumberLayer(), sio.Skeleton(["number"]), device="cpu")
+
+
+def suggest(path, frames):
+    """Saves a copy of labels in which these frames are suggested."""
+    labels = sio.load_slp(path)
+    ends = [part.split("-") for part in frames.split(",")]
+    numbers = [at for one in ends for at in range(int(one[0]), int(one[-1]) + 1)]
+    labels.suggestions = [sio.SuggestionFrame(labels.video, at) for at in numbers]
+    labels.save("suggested.slp")
+    return "suggested.slp"
+
+
 def predict(line):
-    """Returns the frames that a stand-in for sleap-nn reads, the numbers on them, and the notes."""
-    shown = {}
-
-    def cli():
-        path, text = value_of(sys.argv, "--data_path"), value_of(sys.argv, "--frames")
-        video = sio.load_slp(path).videos[0] if path.endswith(".slp") else sio.load_video(path)
-        frames = range(len(video)) if text is None else parse_frames(text)
-        shown.clear()
-        shown.update({frame: number_of(video[frame]) for frame in frames if frame < len(video)})
-
-    sys.modules["sleap_nn.cli"] = types.SimpleNamespace(cli=cli)
+    """Returns the frames that the worker's loop predicts, the numbers on them, and the notes."""
+    Path("out.slp").unlink(missing_ok=True)
     with contextlib.redirect_stderr(io.StringIO()) as notes, contextlib.ExitStack() as stack:
         if line != (line := line.removeprefix("unheard ")):
             stack.enter_context(mock.patch.object(Complaints, "take", return_value=False))
             for module in exact_frames, damaged_seeks:
                 stack.enter_context(mock.patch.object(module, "HEARS_COMPLAINTS", False))
+        stack.enter_context(contextlib.redirect_stdout(io.StringIO()))
+        stack.enter_context(mock.patch.object(Predictor, "from_model_paths", load_number_model))
+        stack.enter_context(mock.patch.object(settings, "redirect_logs_to_stderr"))
+        path, *options = line.split()
+        if "--only_suggested_frames" in options:
+            path = suggest(path, options[options.index("--frames") + 1])
         try:
-            predict_exactly(["predict", "--model_paths", "m", "--data_path", *line.split()])
+            run_loop(["--data_path", path, "--model_paths", "m", "-o", "./out.slp", *options])
         except SystemExit as end:
-            shown.clear()
             print(end.code, file=sys.stderr)
-        except UnknownPlace as error:
-            print(error, file=sys.stderr)
-    undo_patches()
+    frames = sio.load_slp("out.slp") if Path("out.slp").exists() else []
+    shown = {frame.frame_idx: int(frame[0].numpy()[0, 0]) for frame in frames}
     warnings = Path(WARNINGS_NAME)
     warnings.touch()
     warning = warnings.read_text()
@@ -290,6 +309,7 @@ def predict(line):
 
 
 os.chdir(sys.argv[1])
+logger.remove()
 LINES = sys.argv[2:]
 for name, recipe in VIDEOS.items():
     write(name, *recipe)

@@ -36,9 +36,12 @@ def poses_of(frame, model):
     return points, random.uniform(0.3, 1, (count, parts))
 
 
-class Network:
+class ExportedBottomUpLayer:
+    """Like that layer, it gives only poses, and prepares its pictures itself."""
+
     def __init__(self, model):
         self.model, self.frames, self.since = model, 0, None
+        self.class_names = list("abc") if model.get("has_classes") else None
 
     def predict(self, images):
         from sleap_nn.inference.outputs import Outputs
@@ -56,11 +59,11 @@ def replace_network(module):
 
     predictor, plain_batches = module.Predictor, module.Predictor._batch_iter
 
-    def load(paths, batch_size, device, tracker_config=None, **_options):
-        model = json.loads(Path(paths[0], "best.ckpt").read_text())
+    def load(model_paths, batch_size, device, tracker_config=None, **_options):
+        model = json.loads(Path(model_paths[0], "best.ckpt").read_text())
         skeleton = sio.Skeleton([f"part{index}" for index in range(model["parts"])])
         options = {"batch_size": batch_size, "device": device, "tracker_config": tracker_config}
-        return predictor(layer=Network(model), skeleton=skeleton, model_paths=paths, **options)
+        return predictor(ExportedBottomUpLayer(model), skeleton, model_paths=model_paths, **options)
 
     def batches(self, *args, **options):
         model = self.layer.model
@@ -74,13 +77,11 @@ def replace_network(module):
                 frame_indices=frames,
                 video_indices=batch.video_indices,
             )
+        if self.layer.since is None:
+            return
         rate = round(self.layer.frames / (time.monotonic() - self.layer.since))
         print(LAST_FRAME_LINE, round(time.time() * 1000), "at a rate of", rate, flush=True)
 
-    def classes(self):
-        return [sio.Track(name) for name in "abc"] if self.layer.model.get("has_classes") else None
-
-    predictor._multiclass_tracks = classes
     predictor.from_model_paths, predictor._batch_iter = staticmethod(load), batches
 
 

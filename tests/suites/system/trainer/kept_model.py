@@ -1,8 +1,6 @@
 """Compares a warm server that keeps its model with sleap-nn in a new process for each video.
 
-Arguments: OPTION[,OPTION]... VIDEO_FOLDER MODEL[,MODEL]...
-
-OPTION is one that is declared to allow a kept model.
+Arguments: VIDEO_FOLDER MODEL[,MODEL]...
 
 It writes variants of the first video to the current folder. The options are tried with the first
 models, which must find two animals.
@@ -24,10 +22,14 @@ from typing import Any
 import numpy as np
 import sleap_io as sio
 from sleap_nn.cli import cli
-from sleap_rtc_worker.programs import tracking_entry, warm_server
-from sleap_rtc_worker.shortcuts.tracking_forks import exit_code_of, import_for_forks, start_fork
+from sleap_rtc_worker.prediction import follower, result
+from sleap_rtc_worker.programs import warm_server
+from sleap_rtc_worker.stage.forked_work import exit_code_of, start_fork
 from sleap_rtc_worker.stage.quick_exit import run_and_exit
 from sleap_rtc_worker.warm.warm_link import connect, run_in_fork
+
+sys.path.append(str(Path(__file__).parents[3] / "sleap/runner"))
+from loop_order import order_of
 
 LONG_FRAMES = 80
 OPTIONS = [
@@ -118,9 +120,9 @@ def run_warm(folder: str, module: str, args: list[str]) -> tuple[int, str]:
         f"import sys\nfrom sleap_rtc_worker.programs.{module} import main\nmain(*sys.argv[1:])"
     )
     reuse = {"role": "model" if "--model_paths" in args else "results"}
-    if module == "tracking_entry":
-        # Only the long video is tracked in blocks, and it has no further option.
-        args = [json.dumps({"allows_blocks": True}), *args]
+    if module == "predict":
+        order, options = order_of(args[1:], releases_gpu=True)
+        args = [json.dumps(order), *options]
     return logged(lambda: sys.exit(run_in_fork(connect(folder), [program, *args], reuse)))
 
 
@@ -156,8 +158,7 @@ def expected(video: str, models: str, options: str) -> dict[str, Any]:
 def compare(folder: str, video: str, models: str, options: str) -> tuple[str, str]:
     """Returns the log and the predictions' path."""
     args = command(video, models, options)
-    entry = "tracking_entry" if "--tracking" in args else "prediction_entry"
-    log = succeeded(run_warm(folder, entry, args))
+    log = succeeded(run_warm(folder, "predict", args))
     assert contents(args[-1]) == expected(video, models, options), (args, log)
     return log, args[-1]
 
@@ -201,30 +202,28 @@ def result_of(path: Path) -> object:
 
 
 def compare_options(folder: str, models: str) -> None:
-    # Older releases have only the classic tracker.
-    has_trackers = any(option.name == "tracker" for option in cli.commands["predict"].params)
-    lines = [line for line in OPTIONS if has_trackers or "--tracker " not in line]
-    cases = [(video, options) for options in lines for video in ("wide.mp4", "small.mp4")]
-    for video, options in [*cases, *(("project.slp", f"--video_index {at}") for at in (1, 0))]:
-        assert REUSED in compare(folder, video, models, options)[0], options
+    """The videos of a batch share their options."""
+    for options in OPTIONS:
+        with server() as own:
+            compare(own, "wide.mp4", models, options)
+            assert REUSED in compare(own, "small.mp4", models, options)[0], options
     for video in ("wide.mp4", "small.mp4"):
         compare_stages(folder, video, compare(folder, video, models, "--tracking")[1])
 
 
 def check_damage(folder: str, models: str) -> None:
     for video, is_readable in (("damaged.mp4", True), ("unreadable.mp4", False)):
-        code, log = run_warm(folder, "tracking_entry", command(video, models, "--tracking"))
+        code, log = run_warm(folder, "predict", command(video, models, "--tracking"))
         assert (code == 0) == is_readable, log
         assert REUSED not in compare(folder, "wide.mp4", models, "--tracking")[0], log
 
 
-def main(declared: str, sources: str, *pipelines: str) -> None:
-    tried = command("", "", " ".join([*OPTIONS, "--video_index"]))
-    assert {f"--{name}" for name in declared.split(",")} <= set(tried)
-    tracking_entry.LONG_FRAMES_MIN = LONG_FRAMES
+def main(sources: str, *pipelines: str) -> None:
+    follower.LONG_FRAMES_MIN = result.LONG_FRAMES_MIN = LONG_FRAMES
     for module in ("sleap_nn.inference.loaders", "sleap_nn.export.cli", "sleap_io.io.nwb", "wandb"):
         importlib.import_module(module)
-    import_for_forks()
+    gc.freeze()
+    gc.enable()
     given = sorted(Path(sources).glob("*.mp4"))
     succeeded(logged(lambda: write_variants(given[0])))
     videos = [*map(str, given), "wide.mp4", "small.mp4", "coloured.mp4", "empty.mp4", "long.mp4"]

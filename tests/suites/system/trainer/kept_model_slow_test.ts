@@ -2,16 +2,12 @@
 
 import { equal } from "node:assert/strict";
 import { join } from "node:path";
-import { ALLOWED_PATHS } from "../../../../lib/sleap/runner/tracking_option.ts";
 import { lacks } from "../../../requirements.ts";
 import { PYTHON_SOURCES } from "../../../support/python_sources.ts";
 import { fullSizeTest } from "../../../support/test_size.ts";
 import { PIPELINES, SleapNnLab } from "../harness/sleap_nn_lab.ts";
 
 const PROGRAM = join(import.meta.dirname ?? ".", "kept_model.py");
-const DECLARED = [...ALLOWED_PATHS].flatMap(([name, paths]) =>
-  paths.includes("kept_model") ? name : []
-);
 const TESTED = [
   PIPELINES["top-down"],
   PIPELINES["bottom-up"],
@@ -35,7 +31,7 @@ fullSizeTest({
     pipelines.push(models.join(","));
   }
   const { code, stderr } = await new Deno.Command(lab.python, {
-    args: ["-B", PROGRAM, DECLARED.join(","), lab.path("videos"), ...pipelines],
+    args: ["-B", PROGRAM, lab.path("videos"), ...pipelines],
     cwd: lab.path(),
     env: PYTHON_SOURCES,
   }).output();

@@ -18,14 +18,14 @@ const CRASH = "raise RuntimeError('planted')";
 const PLACES = {
   // Any earlier, and the fork would not yet have the task's streams for its error.
   warm_fork: ["warm.warm_fork", "set_variables"],
-  kept_model: ["shortcuts.kept_model", "KeptModel._load"],
+  kept_model: ["shortcuts.kept_model", "keep_model"],
   fast_feeding: ["shortcuts.fast_feeding", "Pipeline._prepare"],
-  streamed_saving: ["shortcuts.streamed_saving", "FrameTables.add"],
-  parallel_tracking: ["shortcuts.spool_tracker", "unpack_frames"],
+  streamed_saving: ["prediction.frame_tables", "FrameTables.add"],
+  parallel_tracking: ["prediction.trackers", "FrameTracker.track"],
 } satisfies Partial<Record<Shortcut, [string, string]>>;
 
 type Fault = readonly [shortcut: keyof typeof PLACES, what: string, code: string, reason: RegExp];
-const ON_REUSE = "for _, network, _ in args[0]._networks.values():";
+const ON_REUSE = "for network in (model.predictor.layer.backend.model for _, model in KEPT):";
 /** Each fault needs a self-test of its own, so the short form has only this one. */
 const WRONG_FRAME: Fault = [
   "fast_feeding",
@@ -48,7 +48,7 @@ const FAULTS: readonly Fault[] = [
   ["fast_feeding", "a hang", "time.sleep(3600)", HANGS],
   ["streamed_saving", "a moved pose", "for one in args[1]: one[0].points['xy'] += 0.5", DIFFERS],
   ["streamed_saving", "a crash", CRASH, CRASHES],
-  ["parallel_tracking", "a lost frame", "args[0].pop()", DIFFERS],
+  ["parallel_tracking", "a lost frame", "args[1].labeled_frames.pop()", DIFFERS],
   ["parallel_tracking", "a crash", CRASH, CRASHES],
 ];
 

@@ -6,19 +6,14 @@ export const SANDBOXED_STAGES = [
   "export_predictions",
   "measure_accuracy",
   "measure_quality",
-  "merge_shards",
-  "predict_shard",
-  "prediction_entry",
-  "prediction_filters",
+  "predict",
   "restore_videos",
   "sleap_nn_entry",
-  "tracking_entry",
 ];
 
 /** The other programs, each with the reason. */
 export const OTHER_PROGRAMS = {
   sleap_rtc_rank: "tests/suites/system/distributed_training_slow_test.ts runs it in the sandbox",
-  spooled_prediction: "is a part of tracking_entry",
   warm_client: "starts the stages of a prediction",
   warm_server: "runs the stages of a prediction",
   compile_package: "runs outside of jobs",

@@ -26,7 +26,7 @@ def run(settings: Settings) -> None:
     try:
         if not settings.order.models:
             track_existing(settings)
-        elif settings.embeds:
+        elif settings.has_embedding_model:
             run_plain_command(settings)
         elif PROCESS.descriptors:
             with Connection(os.dup(PROCESS.descriptors[0])) as follower:
@@ -42,4 +42,6 @@ def run(settings: Settings) -> None:
 def run_order(order: PredictionOrder, options: Sequence[str]) -> None:
     require_names("prediction_loop")
     settings = Settings(order, options)
-    cli._run_guarded(lambda: run(settings), gui=settings["gui"] and not settings.embeds)
+    cli._run_guarded(
+        lambda: run(settings), gui=settings["gui"] and not settings.has_embedding_model
+    )

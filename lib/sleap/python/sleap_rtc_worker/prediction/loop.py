@@ -119,7 +119,7 @@ class Prediction:
 
     def _poses(self) -> Poses | None:
         predictor = self._model.predictor
-        is_plain = has_only_poses(predictor) and self._settings["embed"].lower() == "false"
+        is_plain = has_only_poses(predictor) and not self._settings.saves_pictures
         return Poses(predictor, self._source.videos) if is_plain else None
 
     def _predict(self, records: Records, checkpoints: Checkpoints) -> bool:

@@ -66,14 +66,17 @@ class Poses:
 def saving(settings: Settings) -> Iterator[str]:
     """Yields the path to write. The result gets its name once it is complete."""
     path = Path(settings.order.predictions)
-    unfinished = path.with_name(UNFINISHED_NAME)
-    # Nobody must take frames that the tracker has not seen for the job's result.
-    is_untracked = settings["tracking"] and settings.order.only_saves
+    if settings["tracking"] and settings.order.only_saves:
+        # Nobody must take frames that the tracker has not seen for the job's result.
+        path = path.with_name(UNTRACKED_NAME)
+    # A file that contains its pictures names itself as their video.
+    unfinished = path if settings.saves_pictures else path.with_name(UNFINISHED_NAME)
     try:
         yield str(unfinished)
-        os.replace(unfinished, path.with_name(UNTRACKED_NAME) if is_untracked else path)
-    finally:
+    except BaseException:
         unfinished.unlink(missing_ok=True)
+        raise
+    os.replace(unfinished, path)
 
 
 def save_labels(settings: Settings, labels: Any, path: str) -> None:

@@ -40,7 +40,7 @@ class Settings:
         self.order, self.options = order, options
         self.frames = None if order.frames is None else read_frames(order.frames)
         self.is_of_labels = order.source.endswith(".slp")
-        self.embeds = any(map(is_embedding_model, order.models))
+        self.has_embedding_model = any(map(is_embedding_model, order.models))
         try:
             self._parse()
         except click.ClickException as error:
@@ -65,6 +65,10 @@ class Settings:
         return self.is_of_labels and (is_selected or (self["gui"] and not is_from_start))
 
     @property
+    def saves_pictures(self) -> bool:
+        return bool(self["embed"].lower() != "false")
+
+    @property
     def wanted(self) -> Sequence[int]:
         """The requested frames of a video whose length is not known yet."""
         return self.frames or range(LAST_FRAME + 1)
@@ -87,7 +91,7 @@ class Settings:
         # Whether the appearance vectors of the input are saved. By default they are if it has some.
         self.keeps_vectors = self["save_embeddings"] != "none" if is_given else None
         self.tracker: Any = None
-        if self["tracking"] and not self.embeds and not order.only_saves:
+        if self["tracking"] and not self.has_embedding_model and not order.only_saves:
             self.tracker = cli._build_tracker_config(self.values)
             cli._validate_tracker_config_early(
                 self.tracker,

@@ -5,7 +5,7 @@ The orders that `warm_client.py` reads stay dictionaries, because it cannot affo
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal, TypedDict
 
 
@@ -61,15 +61,15 @@ class ShardOrder(TypedDict):
 class PredictionOrder:
     source: str
     models: list[str]
-    frames: str | None
     predictions: str
     records: str
-    shard: ShardOrder | None
-    merged: list[str]
-    only_saves: bool
-    releases_gpu: bool
-    cores: int | None
-    digests: dict[str, str]
+    frames: str | None = None
+    shard: ShardOrder | None = None
+    merged: list[str] = field(default_factory=list)
+    only_saves: bool = False
+    releases_gpu: bool = False
+    cores: int | None = None
+    digests: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)

@@ -11,6 +11,7 @@ import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { readQualityRecord } from "../../../lib/sleap/quality/quality_record.ts";
 import {
+  FRAMES_CHECKPOINT_NAME,
   QUALITY_NAME,
   SURVEY_NAME,
   TRACKER_INPUT_NAME,
@@ -40,6 +41,10 @@ const ANIMALS = join(import.meta.dirname ?? ".", "../../suites/system/harness/an
 const DIRECT = "from sleap_nn.cli import cli; cli(standalone_mode=False)";
 const TRACKED = `import h5py, sys
 print((h5py.File(sys.argv[1])["instances"]["track"] >= 0).sum())`;
+const GENERATED = `import json, sys, numpy as np
+from generated_poses import poses_of
+frames = (poses_of(frame, json.loads(sys.argv[1]))[0] for frame in range(1000))
+print(sum(np.isfinite(points).any((1, 2)).sum() for points in frames))`;
 const VERSION = "import sleap_nn; print(sleap_nn.__version__)";
 const FAST = /^Scoring whole frames/m;
 const BATCH_SIZE = 25;
@@ -57,7 +62,7 @@ const SHORT: readonly Case[] = [
   { options: {}, shards: 2 },
   { options: { max_tracks: 2, no_empty_frames: true, use_flow: true } },
   { options: { tracker: "bytetrack", no_empty_frames: true }, isWhole: true },
-  { options: { max_tracks: 2 }, model: "classes", isWhole: true },
+  { options: { max_tracks: 2 }, model: "classes" },
 ];
 const SHARDED: readonly Case[] = [
   { options: { max_tracks: 2, no_empty_frames: true } },
@@ -75,7 +80,7 @@ const CASES = sized(SHORT, [
   ...SHARDED.map((each): Case => ({ ...each, shards: 3 })),
 ]);
 
-Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
+Deno.test("sleap-nn: tracking beside the prediction saves the file of a direct run", {
   ignore: lacks("sleap-nn") || Deno.build.os !== "linux",
 }, (test) =>
   withFolder(async (folder) => {
@@ -142,9 +147,13 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
           match(output, new RegExp(GPU_UNNEEDED));
           doesNotMatch(output, /has failed/);
           equal(FAST.test(output), !("tracker" in given), output);
-          equal(/needed\n.*Started tracking.*Finished tracking/s.test(output), isWhole, output);
+          equal(/Tracking the frames in blocks/.test(output), !isWhole, output);
           const names = (await namesIn(at("job"))).filter((name) => name !== SURVEY_NAME);
-          deepEqual(names.toSorted(), [TRACKER_INPUT_NAME, "predictions.slp"]);
+          deepEqual(names.toSorted(), [
+            TRACKER_INPUT_NAME,
+            "predictions.slp",
+            FRAMES_CHECKPOINT_NAME,
+          ]);
           await forks.run(
             EQUAL_PREDICTIONS,
             at("job/predictions.slp"),
@@ -154,8 +163,7 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
         };
         const output = await runJob(spec, "job");
         await compare(output);
-        match(output, /Inference complete \| frames=1000 \| instances=[1-9]/);
-        const detections = Number(/Inference complete .* instances=(\d+)/.exec(output)?.[1]);
+        const detections = Number(await forks.run(GENERATED, JSON.stringify(poses)));
         await checkDropped(spec, detections);
         if (shards === undefined) return;
         const parts = shardParts(spec, shards).map((part) => part.spec);
