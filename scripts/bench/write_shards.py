@@ -1,42 +1,34 @@
-"""Writes large shards by repeating one frame. Arguments: FOLDER COUNT FRAMES_EACH"""
+"""Writes a long video, and shards whose batches are all alike. Arguments: FOLDER COUNT FRAMES_EACH"""
 
 import json
+import subprocess
 import sys
 from pathlib import Path
 
-import h5py
-import numpy as np
-import sleap_io as sio
+import imageio_ffmpeg
+import torch
+from sleap_nn.inference.outputs import Outputs
+from sleap_rtc_worker.prediction.record_format import pack_batch
 
-ANIMALS, POINTS = 2, 13
+ANIMALS, POINTS, BATCH_SIZE = 2, 13, 4
 
 
-def write_shard(folder: Path, start: int, count: int) -> None:
+def write_shard(folder: Path, start: int, stop: int) -> None:
     folder.mkdir(parents=True)
-    video = sio.Video("video.mp4", open_backend=False)
-    skeleton = sio.Skeleton([f"point{index}" for index in range(POINTS)])
-    pose = sio.PredictedInstance.from_numpy(np.ones((POINTS, 2)), skeleton, np.ones(POINTS))
-    sio.Labels([sio.LabeledFrame(video, 0, [pose])]).save(str(folder / "predictions.slp"))
-    with h5py.File(folder / "predictions.slp", "r+") as file:
-        frames = np.repeat(file["frames"][:], count)
-        instances = np.repeat(file["instances"][:], count * ANIMALS)
-        points = np.tile(file["pred_points"][:], count * ANIMALS)
-        frames["frame_id"] = np.arange(count)
-        frames["frame_idx"] = frames["frame_id"] + start
-        frames["instance_id_start"] = frames["frame_id"] * ANIMALS
-        frames["instance_id_end"] = frames["instance_id_start"] + ANIMALS
-        instances["instance_id"] = np.arange(count * ANIMALS)
-        instances["frame_id"] = instances["instance_id"] // ANIMALS
-        instances["point_id_start"] = instances["instance_id"] * POINTS
-        instances["point_id_end"] = instances["point_id_start"] + POINTS
-        for name, rows in (("frames", frames), ("instances", instances), ("pred_points", points)):
-            del file[name]
-            file[name] = rows
-    stop = start + count
+    places = torch.rand(BATCH_SIZE, ANIMALS, POINTS, 2)
+    with (folder / "sleap-rtc-checkpoint.bin").open("wb") as file:
+        for frames in torch.arange(start, stop).split(BATCH_SIZE):
+            own = places[: len(frames)]
+            numbers = {"frame_indices": frames, "video_indices": 0 * frames}
+            pack_batch(Outputs(pred_keypoints=own, pred_peak_values=own[..., 0], **numbers)).write(
+                file
+            )
     record = {"length": 0, "start": start, "stop": stop, "first": [start], "next": [stop]}
     (folder / "shard.json").write_text(json.dumps(record))
 
 
-for number in range(int(sys.argv[2])):
-    each = int(sys.argv[3])
-    write_shard(Path(sys.argv[1], "shards", str(number + 1)), number * each, each)
+output, count, each = Path(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3])
+options = f"-v error -f lavfi -i color=s=16x16 -preset ultrafast -frames:v {count * each}".split()
+subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), *options, output / "video.mp4"], check=True)
+for number in range(count):
+    write_shard(output / "shards" / str(number + 1), number * each, (number + 1) * each)

@@ -41,7 +41,6 @@ import TRIAL_NETWORK from "./sleap_rtc_worker/hooks/trial_network.py" with { typ
 import POSES_INIT from "./sleap_rtc_worker/poses/__init__.py" with { type: "text" };
 import ARRAYS from "./sleap_rtc_worker/poses/arrays.py" with { type: "text" };
 import FLAT_TABLES from "./sleap_rtc_worker/poses/flat_tables.py" with { type: "text" };
-import POSE_TABLES from "./sleap_rtc_worker/poses/pose_tables.py" with { type: "text" };
 import SHOWN_POSES from "./sleap_rtc_worker/poses/shown_poses.py" with { type: "text" };
 import PREDICTION_INIT from "./sleap_rtc_worker/prediction/__init__.py" with { type: "text" };
 import CHECKPOINTS from "./sleap_rtc_worker/prediction/checkpoints.py" with { type: "text" };
@@ -179,7 +178,6 @@ export const WORKER_FILES = {
   "poses/__init__.py": POSES_INIT,
   "poses/arrays.py": ARRAYS,
   "poses/flat_tables.py": FLAT_TABLES,
-  "poses/pose_tables.py": POSE_TABLES,
   "poses/shown_poses.py": SHOWN_POSES,
   "prediction/__init__.py": PREDICTION_INIT,
   "prediction/checkpoints.py": CHECKPOINTS,

@@ -46,7 +46,7 @@ const FAULTS: readonly Fault[] = [
   WRONG_FRAME,
   ["fast_feeding", "a crash", CRASH, CRASHES],
   ["fast_feeding", "a hang", "time.sleep(3600)", HANGS],
-  ["streamed_saving", "a moved pose", "for one in args[1]: one[0].points['xy'] += 0.5", DIFFERS],
+  ["streamed_saving", "a moved pose", "args[1].places[:] += 0.5", DIFFERS],
   ["streamed_saving", "a crash", CRASH, CRASHES],
   ["parallel_tracking", "a lost frame", "args[1].labeled_frames.pop()", DIFFERS],
   ["parallel_tracking", "a crash", CRASH, CRASHES],

@@ -24,8 +24,14 @@ Stack = Callable[[list[Any], bool], Any]
 
 class Picture(NamedTuple):
     position: int
+    video: int
     pixels: Any
     is_grey: bool
+
+    def fits(self, other: Picture) -> bool:
+        """Grey and colour pictures of one video may share a batch."""
+        axes = 2 if self.video == other.video else 3
+        return bool(self.pixels.shape[:axes] == other.pixels.shape[:axes])
 
 
 def stack_plainly(pictures: list[Any], is_grey: bool) -> Any:
@@ -55,7 +61,7 @@ class CountedPictures:
                 crop_frame(pixels, self._backend.crop, self._backend.fill)
             )
         is_grey = self._is_grey and not (self._may_have_colour and has_colour(pixels))
-        return Picture(position, pixels, is_grey)
+        return Picture(position, 0, pixels, is_grey)
 
 
 class ShownPictures:
@@ -84,7 +90,7 @@ class ShownPictures:
         try:
             for skipped in range(last + 1 if first <= last < frame else first, frame * is_timed):
                 video[skipped]
-            return Picture(position, video[frame], is_grey=False)
+            return Picture(position, index, video[frame], is_grey=False)
         except IndexError:
             if self._skips_unreadable:
                 return None
@@ -94,7 +100,7 @@ class ShownPictures:
 def group(
     reader: CountedPictures | ShownPictures, positions: Iterable[int], size: int
 ) -> Iterator[list[Picture]]:
-    """Yields consecutive frames of one shape. Counted ones share a batch as they would in one run."""
+    """Yields consecutive frames of one size. Counted ones share a batch as they would in one run."""
     is_aligned = isinstance(reader, CountedPictures)
     batch: list[Picture] = []
     for position in positions:
@@ -104,10 +110,7 @@ def group(
             batch = []
         if (picture := reader.read(int(position))) is None:
             continue
-        if batch and (picture.pixels.shape, picture.is_grey) != (
-            batch[0].pixels.shape,
-            batch[0].is_grey,
-        ):
+        if batch and not picture.fits(batch[0]):
             yield batch
             batch = []
         batch.append(picture)
@@ -118,5 +121,6 @@ def group(
 def as_batch(source: Source, pictures: list[Picture], stack: Stack) -> Any:
     start = pictures[0].position
     videos, frames = split_keys(source.keys[start : start + len(pictures)])
-    images = stack([picture.pixels for picture in pictures], pictures[0].is_grey)
+    pixels = np.broadcast_arrays(*(picture.pixels for picture in pictures))
+    images = stack(list(pixels), all(picture.is_grey for picture in pictures))
     return source.with_labels(Batch(images, frames, videos), start)

@@ -21,7 +21,7 @@ from ..shortcuts.frame_scores import score_frames_at_once
 from ..stage.memory_request import LABELS_COST, Size, reserve_memory
 from ..stage.partial_result import with_partial
 from ..upstream.availability import is_on
-from .frame_tables import frame_tables
+from .frame_tables import block_of_batches, frame_tables
 from .record_format import Record, unpack_batch
 from .settings import Settings
 from .trackers import FrameTracker, is_sequential, tracking_progress
@@ -55,6 +55,7 @@ class Poses:
         self.videos, self._skeleton = videos, predictor.to_labels([]).skeleton
         classes = getattr(predictor.layer, "class_names", None)
         self._tracks = [sio.Track(str(name)) for name in classes] if classes else None
+        self.has_classes = bool(classes)
 
     def __call__(self, batches: list[Any]) -> Any:
         options = {"videos": self.videos, "tracks": self._tracks, "keep_empty_frames": True}
@@ -100,11 +101,16 @@ def size_of(batch: Any) -> Size:
 
 
 def write_whole(
-    settings: Settings, to_labels: ToLabels, records: Iterator[Record], ending: Callable[[], Any]
+    settings: Settings,
+    to_labels: ToLabels,
+    records: Iterator[Record],
+    ending: Callable[[], Any],
+    omitted: Collection[int],
 ) -> None:
     batches = list(map(unpack_batch, records))
     reserve_memory(sum(size_of(batch).bytes_at(LABELS_COST) for batch in batches))
     labels = to_labels(batches)
+    labels.labeled_frames = [frame for frame in labels if frame.frame_idx not in omitted]
     batches.clear()
     if settings.tracker is not None:
         record_tracker_input(labels, settings.order.predictions, is_first=True)
@@ -119,29 +125,31 @@ def write_whole(
 
 
 def write_blocks(
-    settings: Settings, to_labels: ToLabels, records: Iterator[Record], ending: Callable[[], Any]
+    settings: Settings, poses: Poses, records: Iterator[Record], ending: Callable[[], Any]
 ) -> None:
     reserve_memory(0)
-    empty, count = to_labels([]), max(1, BLOCK_FRAMES // settings["batch_size"])
+    empty, count = poses([]), max(1, BLOCK_FRAMES // settings["batch_size"])
     tracker = settings.tracker and FrameTracker(settings.tracker, empty)
     print(f"{'Tracking' if tracker else 'Saving'} the frames in blocks", flush=True)
     progress = functools.cache(lambda total: tracking_progress(settings, total))
-    with (
-        saving(settings) as path,
-        frame_tables(path, empty, not settings["no_empty_frames"]) as tables,
-    ):
-        done = 0
+    keeps_empty_frames, done = not settings["no_empty_frames"], 0
+    with saving(settings) as path, frame_tables(path, empty, keeps_empty_frames) as tables:
         for batches in iter(lambda: list(map(unpack_batch, itertools.islice(records, count))), []):
-            labels = to_labels(batches)
             if tracker:
+                labels = poses(batches)
                 record_tracker_input(labels, settings.order.predictions, is_first=done == 0)
                 tracker.track(labels)
-            tables.add(labels)
-            done += len(labels)
-            # Until the prediction has ended, the job's progress is the prediction's.
-            if tracker and (end := ending()):
-                progress(end.frames)(done, end.frames)
-        empty.tracks, empty.provenance = tables.tracks, with_count(ending().provenance, len(tables))
+                tables.add(tables.block_of(labels))
+                done += len(labels)
+                # Until the prediction has ended, the job's progress is the prediction's.
+                if end := ending():
+                    progress(end.frames)(done, end.frames)
+            elif poses.has_classes or batches[0].pred_keypoints is None:
+                tables.add(tables.block_of(poses(batches)))
+            else:
+                tables.add(block_of_batches(batches))
+        empty.tracks = list(tables.tracks)
+        empty.provenance = with_count(ending().provenance, len(tables))
         tables.complete(lambda rest: save_labels(settings, empty, rest))
 
 
@@ -153,14 +161,8 @@ def write_result(
     omitted: Collection[int],
 ) -> None:
     """`ending` returns None while the prediction still adds to `records`."""
-
-    def to_sound_labels(batches: list[Any]) -> Any:
-        labels = to_labels(batches)
-        labels.labeled_frames = [frame for frame in labels if frame.frame_idx not in omitted]
-        return labels
-
     end, tracker = ending(), settings.tracker
-    is_long = isinstance(to_labels, Poses) and (end is None or end.frames >= LONG_FRAMES_MIN)
+    is_long = not omitted and (end is None or end.frames >= LONG_FRAMES_MIN)
     if tracker is None:
         is_in_blocks = is_long and is_on("streamed_saving")
     else:
@@ -168,4 +170,7 @@ def write_result(
         # The frames of labels may come in any order.
         is_ordered = not settings.follows_labels and is_sequential(tracker)
         is_in_blocks = is_long and is_ordered and is_on("parallel_tracking")
-    (write_blocks if is_in_blocks else write_whole)(settings, to_sound_labels, records, ending)
+    if is_in_blocks and isinstance(to_labels, Poses):
+        write_blocks(settings, to_labels, records, ending)
+    else:
+        write_whole(settings, to_labels, records, ending, omitted)
