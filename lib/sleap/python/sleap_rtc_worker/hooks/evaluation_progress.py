@@ -1,29 +1,29 @@
 """Counts the frames on which sleap-nn measures a model after its training."""
 
-import contextlib
-from collections.abc import Generator
+import functools
 from typing import Any
 
 from ..stage.progress import Progress, report_phase
 from ..upstream.availability import fits
-from ..upstream.patching import Function
-from .prediction_hook import hook_prediction
+from ..upstream.patching import Function, intercept, once_per_program
 
 
+@once_per_program
 def count_evaluation() -> None:
     """The count starts again for each set of labels."""
-    if fits("prediction_hook"):
-        hook_prediction().drive = counted_batches
+    if not fits("evaluation_progress"):
+        return
 
+    @intercept("sleap_nn.inference.predictor:Predictor.predict")
+    def predict(plain: Function, *args: Any, **options: Any) -> Any:
+        given = options.pop("progress_callback", None)
+        progress = functools.cache(lambda total: Progress("evaluating", total))
 
-def counted_batches(loop: Function, provider: Any, report: Any) -> Generator[Any]:
-    total, done = provider.num_frames(), 0
-    progress = Progress("evaluating", total)
-    with contextlib.closing(loop(provider)) as batches:
-        for batch in batches:
-            yield batch
-            done += len(batch.frame_indices)
-            progress.report(done)
-            if report is not None:
-                report(done, total)
-    report_phase("evaluating")
+        def report(done: int, total: int) -> None:
+            progress(total).report(done)
+            if given is not None:
+                given(done, total)
+
+        labels = plain(*args, **options, progress_callback=report)
+        report_phase("evaluating")
+        return labels
