@@ -41,7 +41,7 @@ const REQUIREMENTS = {
   promtool: program("promtool"),
   python: program("python3"),
   redis: program("redis-server", "valkey-server"),
-  "sleap-io": variable("SLEAP_PYTHON", "a Python that has sleap-io"),
+  "sleap-io": variable("SLEAP_PYTHON", "a Python that has sleap-nn and sleap-io"),
   "sleap-nn": variable("SLEAP_NN", "the sleap-nn executable"),
   slurm: {
     advice: "install slurmctld, slurmd, slurm-client and munge",

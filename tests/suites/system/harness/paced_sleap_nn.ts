@@ -1,6 +1,7 @@
-/** Installs the stand-in of `paced_sleap_nn.py`, on top of a Python that has sleap-io. */
+/** Installs the stand-in of `paced_sleap_nn.py`, on top of a Python that has sleap-nn. */
 
 import { ok } from "node:assert/strict";
+import { cp } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { configFor } from "./models.ts";
 import { PYTHON_SOURCES } from "../../../support/python_sources.ts";
@@ -12,8 +13,40 @@ class Tensor(np.ndarray):
     def numpy(self):
         return np.asarray(self)
 
+    def isfinite(self):
+        return np.isfinite(self)
+
+    def flatten(self, start):
+        return self.reshape(*self.shape[:start], -1)
+
 def from_numpy(array):
     return array.view(Tensor)
+
+load = serialization = None
+`;
+
+/** The parts of sleap-nn that are used as they are. They compute nothing with PyTorch. */
+const REAL_PARTS = [
+  "__init__.py",
+  "cli.py",
+  "system_info.py",
+  "data/providers.py",
+  "inference/ops/filters.py",
+  "inference/postprocessing.py",
+  "inference/provenance.py",
+  "inference/providers.py",
+  "inference/run.py",
+  "inference/tracking.py",
+  "tracking/mot",
+  "tracking/utils.py",
+];
+
+/** Follows the real `cli.py`, whose options and checks then apply. */
+const COMMANDS = `
+from sleap_nn import paced
+
+predict.callback, train.callback = paced.predict, paced.train
+_resolve_device = lambda device: "cuda" if device == "auto" else device
 `;
 
 /** Runs Python to completion, and returns its stdout. */
@@ -36,19 +69,24 @@ export async function installPacedSleapNn(
   version = "0.3.5",
   name = "paced",
 ): Promise<string> {
-  const { python, packages } = await layerEnvironment(join(folder, name), base);
+  const { python, packages, basePackages } = await layerEnvironment(join(folder, name), base);
+  const real = (part: string) => join(basePackages, "sleap_nn", part);
+  for (const part of REAL_PARTS) {
+    await cp(real(part), join(packages, "sleap_nn", part), { recursive: true });
+  }
   const files = {
-    "sleap_nn/__init__.py": "",
-    "sleap_nn/cli.py": SOURCE,
-    "sleap_nn/inference/__init__.py": "",
-    "sleap_nn/inference/outputs.py": "from sleap_nn.cli import Outputs\n",
-    "sleap_nn/inference/predictor.py": "from sleap_nn.cli import Predictor, apply_tracking\n",
-    "sleap_nn/inference/provenance.py": "",
-    "sleap_nn/inference/providers.py": "from sleap_nn.cli import LabelsProvider, VideoProvider\n",
-    "sleap_nn/inference/run.py": "from sleap_nn.cli import save_predictions\n",
-    "sleap_nn/inference/tracking.py": "from sleap_nn.cli import _order_frames, apply_tracking\n",
-    "sleap_nn/tracking/__init__.py": "",
-    "sleap_nn/tracking/tracker.py": "from sleap_nn.cli import Tracker\n",
+    "sleap_nn/__init__.py": `${await Deno.readTextFile(real("__init__.py"))}
+__version__ = "${version}"\n`,
+    "sleap_nn/cli.py": await Deno.readTextFile(real("cli.py")) + COMMANDS,
+    "sleap_nn/paced.py": SOURCE,
+    "sleap_nn/evaluation.py": "load_metrics = None\n",
+    "sleap_nn/export/cli.py": "from click import Command\nexport = Command('export')\n",
+    "sleap_nn/inference/filters.py": "FilterConfig = dict\n",
+    "sleap_nn/inference/loaders.py": "",
+    "sleap_nn/inference/outputs.py": "from sleap_nn.paced import Outputs\n",
+    "sleap_nn/inference/predictor.py": "from sleap_nn.paced import Predictor\n",
+    "sleap_nn/tracking/tracker.py": "from sleap_nn.paced import Tracker\n" +
+      "connect_single_breaks = None\nvalidate_appearance_config = lambda **_options: None\n",
     [`sleap_nn-${version}.dist-info/METADATA`]: "",
     // These hide the real packages, whose import takes many seconds.
     ...Object.fromEntries(
@@ -63,6 +101,8 @@ export async function installPacedSleapNn(
     await Deno.mkdir(dirname(join(packages, name)), { recursive: true });
     await Deno.writeTextFile(join(packages, name), text);
   }
+  // A job's sandbox cannot write the bytecode.
+  await pythonOutput(python, "-m", "compileall", "-q", packages);
   return await writeSleapNnProgram(python);
 }
 
