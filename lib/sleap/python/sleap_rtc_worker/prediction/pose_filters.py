@@ -10,6 +10,11 @@ import numpy as np
 from sleap_io import PredictedInstance
 from sleap_nn.inference import postprocessing as filters
 
+from ..upstream.availability import require_names
+
+# Each is 0 by default, which removes nothing.
+LIMITS = ("visible_nodes", "visible_node_fraction", "mean_node_score", "instance_score")
+
 
 def without_overlaps(poses: list[Any], method: str, threshold: float) -> list[Any]:
     """A user's label displaces predictions with the score 1, as in `track`, but is never removed."""
@@ -25,6 +30,9 @@ def without_overlaps(poses: list[Any], method: str, threshold: float) -> list[An
 
 def apply_filters(labels: Any, options: Mapping[str, Any]) -> None:
     """The order matters: a pose that a later filter removes has already displaced its duplicates."""
+    if not (options["filter_overlapping"] or any(options[f"filter_min_{x}"] for x in LIMITS)):
+        return
+    require_names("prediction_filters")
     if options["filter_overlapping"]:
         overlap = options["filter_overlapping_method"], options["filter_overlapping_threshold"]
         for frame in labels.labeled_frames:
