@@ -6,7 +6,6 @@ import FEATURES from "../../../lib/sleap/python/sleap_rtc_worker/upstream/invent
 };
 import { WORKER_FILES } from "../../../lib/sleap/python/worker_modules.ts";
 import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
-import { CORES_VARIABLE } from "../../../lib/sleap/runner/job_device.ts";
 import { progressIn } from "../../../lib/sleap/runner/progress_line.ts";
 import {
   SHORTCUTS,
@@ -31,28 +30,23 @@ Deno.test("shortcuts: the worker reads the warm client's report of loading", () 
 
 Deno.test("shortcuts: the worker recognizes the crashes that the programs survive", () => {
   const printing = Object.entries(WORKER_FILES).filter(([, source]) => survivedCrashIn(source));
-  deepEqual(printing.map(([name]) => name), [
-    "programs/warm_client.py",
-    "shortcuts/tracking_forks.py",
-  ]);
+  deepEqual(printing.map(([name]) => name), ["programs/warm_client.py"]);
 });
 
-Deno.test("shortcuts: all stages and the standby learn which are off, and their cores", () => {
+Deno.test("shortcuts: all stages and the standby learn which are off", () => {
   const executables = {
     programs: { "sleap-nn": { path: "sleap-nn", python: "python", version: "0.3.5" } },
     self: { executable: "self", leading: [] },
     shortcutsOff: ["parallel_tracking", "frame_cache"] as const,
     frameCacheBytes: 1,
-    cores: 3,
   };
   const paths = { inputOf: (path: string) => path, output: "out", texts: "in", names: "names" };
   for (const spec of [sleapNn.trial, sleapNn.trialPrediction?.(true)]) {
     ok(spec !== undefined);
     const stages = stagesOf(sleapNn.jobOf(spec), paths, executables);
-    for (const { command: { args, environment: { set } } } of stages) {
+    for (const { command: { environment: { set } } } of stages) {
       equal(set[SHORTCUTS_OFF_VARIABLE], "parallel_tracking,frame_cache");
-      deepEqual([set[CORES_VARIABLE], set[FRAME_CACHE_VARIABLE]], ["3", undefined]);
-      ok(!args.join().includes("tracking_entry"));
+      equal(set[FRAME_CACHE_VARIABLE], undefined);
     }
     deepEqual(serverCommand(stages, executables, "warm"), standbyCommand(executables, "warm"));
   }

@@ -1,4 +1,4 @@
-/** Tests the contract of a task's stages: their orders, the paths that options allow, and their codes. */
+/** Tests the contract of a task's stages: their orders and their codes. */
 
 import { deepEqual, equal } from "node:assert/strict";
 import { stageInSentence } from "../../../lib/protocol/compat/sentences.ts";
@@ -13,8 +13,8 @@ import {
 } from "../../../lib/sleap/runner/prediction_export.ts";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { isExportedFile } from "../../../lib/sleap/runner/result_files.ts";
+import type { Stage } from "../../../lib/sleap/runner/runner.ts";
 import { stageOf } from "../../../lib/sleap/runner/stage_title.ts";
-import { flagPreventing } from "../../../lib/sleap/runner/tracking_option.ts";
 import { clientStages } from "../../../lib/sleap/runner/warm_command.ts";
 import {
   failedExports,
@@ -38,6 +38,7 @@ const TRACK: JobSpec = {
 };
 const programs = { "sleap-nn": { path: "sleap-nn", python: "python", version: "0.3.5" } };
 const stagesOf = (spec: JobSpec) => runnerJobOf(spec).stages(PATHS, { ...EXECUTABLES, programs });
+const orderOf = (stage: Stage | undefined) => JSON.parse(stage?.command.args[2] ?? "");
 
 const PRINT_FIELDS = `import json, sys
 from sleap_rtc_worker.stage import stage_order
@@ -55,26 +56,31 @@ Deno.test("each program of a stage has a test in the real sandbox", () => {
 Deno.test("Python declares the fields of each order", { ignore: lacks("python") }, async () => {
   const [first, RestoreOrder, ExportOrder, QualityOrder] = stagesOf(TRACK);
   const stages = {
-    TrackingOrder: first,
+    PredictionOrder: first,
     RestoreOrder,
     ExportOrder,
     QualityOrder,
     AccuracyOrder: stagesOf({ ...TRACK, package: "a.slp", frame_filter: "user" })[1],
-    ShardOrder: stagesOf({ ...TRACK, shards: 2, shard: 0 })[0],
-    MergeOrder: stagesOf({ ...TRACK, shards: 2 })[0],
     TaskOrder: first && clientStages([first], first.command, { folder: "warm" })[0],
   };
+  const orders = {
+    ...Object.fromEntries(Object.entries(stages).map(([name, stage]) => [name, orderOf(stage)])),
+    ShardOrder: orderOf(stagesOf({ ...TRACK, shards: 2, shard: 0 })[0]).shard,
+  };
   const { stdout } = await new Deno.Command("python3", {
-    args: ["-B", "-c", PRINT_FIELDS, ...Object.keys(stages)],
+    args: ["-B", "-c", PRINT_FIELDS, ...Object.keys(orders)],
     env: PYTHON_SOURCES,
     stderr: "inherit",
   }).output();
   deepEqual(
     JSON.parse(new TextDecoder().decode(stdout)),
-    Object.values(stages).map((stage) =>
-      Object.keys(JSON.parse(stage?.command.args[2] ?? "")).sort()
-    ),
+    Object.values(orders).map((order) => Object.keys(order).sort()),
   );
+});
+
+Deno.test("a prediction's order has the job's share of the cores", () => {
+  const [stage] = runnerJobOf(TRACK).stages(PATHS, { ...EXECUTABLES, programs, cores: 3 });
+  equal(orderOf(stage).cores, 3);
 });
 
 Deno.test("Python has the ending of each export format that it writes", () => {
@@ -92,26 +98,6 @@ Deno.test("an exported file is recognized by its ending", () => {
   for (const format of EXPORT_FORMATS) {
     const path = `a.predictions${EXPORT_TYPES[format].ending}`;
     deepEqual([isExportedFile(path), exportFormatOf(path)], [true, format]);
-  }
-});
-
-Deno.test("an option allows only the paths that it declares", () => {
-  const cases = {
-    "--tracking --max_tracks 2 --batch_size 8": "shards kept_model blocks",
-    "--tracker classic --tracking_clean_instance_count 0": "shards kept_model blocks",
-    "--tracker sort": "shards kept_model",
-    "--tracking_clean_instance_count 2": "shards kept_model",
-    "--post_connect_single_breaks": "shards kept_model",
-    "--link_tracklets": "shards kept_model",
-    "--only_labeled_frames": "shards blocks",
-    "--gui --use_kalman --max_height 100": "blocks",
-    "--embed true": "",
-    "--tracking --repair_tracks": "",
-  };
-  for (const [line, allowed] of Object.entries(cases)) {
-    const paths = (["shards", "kept_model", "blocks"] as const)
-      .filter((path) => flagPreventing(path, line.split(" ")) === undefined);
-    equal(paths.join(" "), allowed, line);
   }
 });
 

@@ -26,8 +26,8 @@ Deno.test("a program and its fork print whole lines", {
   withFolder(async (folder) => {
     const programs = join(folder, PACKAGE_NAME, "programs");
     await Deno.mkdir(programs, { recursive: true });
-    await Deno.writeTextFile(join(programs, "prediction_entry.py"), PROGRAM);
-    const { args, environment } = pythonCommand("python3", programArgs("prediction_entry"));
+    await Deno.writeTextFile(join(programs, "predict.py"), PROGRAM);
+    const { args, environment } = pythonCommand("python3", programArgs("predict"));
     const env = { ...environment.set, [PACKAGE_VARIABLE]: folder };
     const { stdout } = await new Deno.Command("python3", { args: [...args], env }).output();
     const lines = new TextDecoder().decode(stdout).trimEnd().split("\n");

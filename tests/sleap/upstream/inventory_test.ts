@@ -46,7 +46,7 @@ function runWith(version: string, code: string): Promise<string> {
   return withFolder(async (folder) => {
     const { python } = await pythonWith(folder, {
       "sleap_nn/__init__.py": `__version__ = "${version}"`,
-      "sleap_nn/tracking/tracker.py": "class Tracker: from_config = classmethod(lambda _, n: n)",
+      "sleap_nn/tracking/tracker.py": "class Tracker: get_scores = classmethod(lambda _, n: n)",
     });
     const program = `import sys
 from sleap_rtc_worker.upstream.availability import fits, is_on, must_fit, require_names
@@ -63,7 +63,7 @@ Deno.test("inventory: a missing name turns its shortcut off", options, async () 
   );
   deepEqual(shortcutFaultIn(printed), {
     shortcut: "fast_scoring",
-    reason: "the installed packages lack sleap_nn.tracking.tracker:Tracker.get_scores",
+    reason: "the installed packages lack sleap_nn.tracking.tracker:Tracker._scoring_functions",
   });
 });
 
@@ -71,17 +71,17 @@ Deno.test(
   "inventory: a missing name skips its hook, with a notice",
   options,
   async () => {
-    const code = "assert not fits('tracking_hook')";
+    const code = "assert not fits('evaluation_progress')";
     match(
       patchNoticeIn(await runWith("0.10.0", code)) ?? "",
-      /apply_tracking, so tracking shows no progress, dropped detections/,
+      /Predictor\.predict, so a training's evaluation shows no count/,
     );
   },
 );
 
 Deno.test("inventory: a missing name fails the job that needs its fix", options, async () => {
-  const code = "from sleap_rtc_worker.fixes.kept_labels import keep_labels; keep_labels('')";
-  await rejects(runWith("0.3.6", code), /labels that get no track .*`sleap-rtc trainer install`/);
+  const code = "must_fit('colour_training')";
+  await rejects(runWith("0.3.6", code), /on grey pictures\. Run `sleap-rtc trainer install`/);
 });
 
 Deno.test(
@@ -96,10 +96,10 @@ Deno.test(
 
 Deno.test("inventory: a patch must be declared, and is undone", options, async () => {
   const code = `from sleap_nn.tracking.tracker import Tracker
-intercept("sleap_nn.tracking.tracker:Tracker.from_config")(lambda plain, n: plain(n) + 1)
-print(Tracker.from_config(1), Tracker().from_config(1))
+intercept("sleap_nn.tracking.tracker:Tracker.get_scores")(lambda plain, n: plain(n) + 1)
+print(Tracker.get_scores(1), Tracker().get_scores(1))
 undo_patches()
-print(Tracker.from_config(1))`;
+print(Tracker.get_scores(1))`;
   equal(await runWith("0.3.5", code), "2 2\n1\n");
   await rejects(runWith("0.3.5", "intercept('sys:exit')(print)"), /does not declare a patch/);
 });
