@@ -2,6 +2,13 @@
 
 import { ok } from "node:assert/strict";
 import { dirname, join } from "node:path";
+import PROBED_PREDICTION from "./probed_prediction.py" with { type: "text" };
+
+/** With these files, a prediction is a call of `run_order(order, options)` in `sleap_nn/cli.py`. */
+export const PROBE_FILES = {
+  "probed_prediction.pth": "import probed_prediction",
+  "probed_prediction.py": PROBED_PREDICTION,
+};
 
 /** Creates `folder/venv` with these files as its packages. */
 export async function pythonWith(

@@ -12,7 +12,7 @@ import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { tryTrainer } from "../../../lib/worker/trainer/trainer_trial.ts";
 import { lacks } from "../../requirements.ts";
 import { until, withFolder } from "../../support/condition.ts";
-import { pythonWith } from "./python_stand_in.ts";
+import { PROBE_FILES, pythonWith } from "./python_stand_in.ts";
 
 const FINDS_OUTPUT = `for word in "$@"; do case "$word" in
     ++trainer_config.ckpt_dir=*) output=\${word#*=} ;; esac; done`;
@@ -172,16 +172,15 @@ const breaksInForks = (fault: string) => `
 import os, pathlib, shutil, sys
 importer = os.getpid()
 def cli():
-    if sys.argv[1] == "train":
-        output = next(word.split("=")[1] for word in sys.argv if "ckpt_dir=" in word)
-        os.mkdir(output + "/trial")
-        pathlib.Path(output, "trial/best.ckpt").touch()
-        print("[shortcut_off] sparse_targets: it differs", file=sys.stderr)
-        return
+    output = next(word.split("=")[1] for word in sys.argv if "ckpt_dir=" in word)
+    os.mkdir(output + "/trial")
+    pathlib.Path(output, "trial/best.ckpt").touch()
+    print("[shortcut_off] sparse_targets: it differs", file=sys.stderr)
+def run_order(order, options):
     if os.getpid() != importer:
-        os.stat(sys.argv[sys.argv.index("--model_paths") + 1] + "/best.ckpt")
+        os.stat(order.models[0] + "/best.ckpt")
         ${fault}
-    shutil.copy(pathlib.Path(__file__).with_name("a.pkg.slp"), sys.argv[sys.argv.index("-o") + 1])
+    shutil.copy(pathlib.Path(__file__).with_name("a.pkg.slp"), order.predictions)
 `;
 
 const FORK_FAULTS: [what: string, code: string, reason: string][] = [
@@ -202,6 +201,7 @@ for (const [what, code, reason] of FORK_FAULTS) {
   }, () =>
     withFolder(async (home) => {
       const { python, packages } = await pythonWith(home, {
+        ...PROBE_FILES,
         "sleap_nn/cli.py": breaksInForks(code),
       });
       const sample = { frames: 1, seed: 1, width: 64, height: 64 };
