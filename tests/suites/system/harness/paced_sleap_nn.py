@@ -38,6 +38,8 @@ def allocate(batch_size):
 @attrs.define
 class Outputs:
     pred_keypoints: torch.Tensor
+    pred_peak_values: torch.Tensor
+    instance_scores: torch.Tensor
     frame_indices: torch.Tensor
     video_indices: torch.Tensor
 
@@ -46,10 +48,11 @@ class Outputs:
 
     def to_labels(self, skeleton, videos, tracks=None, keep_empty_frames=True):
         frames = []
-        for poses, index, video in zip(*(x.numpy() for x in attrs.astuple(self, recurse=False))):
+        fields = (field.numpy() for field in attrs.astuple(self, recurse=False))
+        for *poses, index, video in zip(*fields):
             instances = [
-                sio.PredictedInstance.from_numpy(points, skeleton, np.ones(2), 0.5)
-                for points in poses
+                sio.PredictedInstance.from_numpy(points, skeleton, values, float(score))
+                for points, values, score in zip(*poses)
                 if np.isfinite(points).any()
             ]
             frames.append(sio.LabeledFrame(videos[video], int(index), instances))
@@ -97,7 +100,9 @@ class Predictor:
             done += len(batch.images)
             crawl = 0.2 if Path(sys.prefix, "held_pace").exists() else 0
             time.sleep(max(crawl, since + done / self.rate - time.monotonic()))
-            fields = [*map(poses_in, batch.images)], batch.frame_indices, batch.video_indices
+            poses = np.array([*map(poses_in, batch.images)])
+            scores = np.ones(poses.shape[:3]), np.full(poses.shape[:2], 0.5)
+            fields = poses, *scores, batch.frame_indices, batch.video_indices
             yield Outputs(*(torch.from_numpy(np.array(field)) for field in fields))
 
     def to_labels(self, batches, videos=(), keep_empty_frames=True):
