@@ -46,16 +46,20 @@ class Outputs:
     def slim(self):
         return self
 
+    def to_instances(self, skeleton, at):
+        fields = self.pred_keypoints, self.pred_peak_values, self.instance_scores
+        return [
+            sio.PredictedInstance.from_numpy(points, skeleton, values, float(score))
+            for points, values, score in zip(*(field[at].numpy() for field in fields))
+            if np.isfinite(points).any()
+        ]
+
     def to_labels(self, skeleton, videos, tracks=None, keep_empty_frames=True):
-        frames = []
-        fields = (field.numpy() for field in attrs.astuple(self, recurse=False))
-        for *poses, index, video in zip(*fields):
-            instances = [
-                sio.PredictedInstance.from_numpy(points, skeleton, values, float(score))
-                for points, values, score in zip(*poses)
-                if np.isfinite(points).any()
-            ]
-            frames.append(sio.LabeledFrame(videos[video], int(index), instances))
+        keys = zip(self.video_indices.tolist(), self.frame_indices.tolist())
+        frames = [
+            sio.LabeledFrame(videos[video], frame, self.to_instances(skeleton, at))
+            for at, (video, frame) in enumerate(keys)
+        ]
         return sio.Labels(frames, videos=list(videos), skeletons=[skeleton])
 
 
