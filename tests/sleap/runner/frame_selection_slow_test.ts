@@ -4,9 +4,14 @@ import { equal, fail, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { sleapNn } from "../../../lib/sleap/runner/sleap_nn.ts";
 import { lacks } from "../../requirements.ts";
+import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 import { withFolder } from "../../support/condition.ts";
-import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import { EXECUTABLES, PATHS } from "./runner_scene.ts";
+
+const PRINT_FRAMES = `import json, sys
+from sleap_rtc_worker.prediction.settings import Settings
+from sleap_rtc_worker.stage.stage_order import PredictionOrder
+print(*Settings(PredictionOrder(**json.loads(sys.argv[1])), sys.argv[2:]).frames, sep=",")`;
 
 function tracking(frames: string) {
   return {
@@ -24,16 +29,10 @@ Deno.test("an oversized selection is refused with the reason", () => {
 });
 
 Deno.test({
-  name: "a selection longer than a command line reaches the trainer completely",
-  ignore: lacks("python"),
+  name: "a selection longer than a command line reaches the prediction completely",
+  ignore: lacks("sleap-io"),
   fn: () =>
     withFolder(async (folder) => {
-      await Deno.mkdir(join(folder, "sleap_nn"));
-      await Deno.writeTextFile(join(folder, "sleap_nn/__init__.py"), "");
-      await Deno.writeTextFile(
-        join(folder, "sleap_nn/cli.py"),
-        "import sys\ndef cli(): print(*sys.argv[-2:])",
-      );
       const singles = Array.from({ length: 20_000 }, (_, index) => 50_000 + 2 * index);
       const spec = tracking(`${singles},0-40000`);
       const executables = {
@@ -47,14 +46,10 @@ Deno.test({
         command
       );
       ok(commands.every(({ args }) => args.join(" ").length < 32_000));
-      const [{ executable, args } = fail("The job has no stage")] = commands;
-      const { stdout } = await new Deno.Command(executable, {
-        args: [...args],
-        env: { ...PYTHON_SOURCES, PYTHONPATH: folder },
-      }).output();
+      const [{ args: [, , ...order] } = fail("The job has no stage")] = commands;
       equal(
-        new TextDecoder().decode(stdout).trim().split("\n").at(-1),
-        `--frames ${[...Array(40_001).keys(), ...singles]}`,
+        await pythonOutput(Deno.env.get("SLEAP_PYTHON") ?? "", "-Bc", PRINT_FRAMES, ...order),
+        `${[...Array(40_001).keys(), ...singles]}\n`,
       );
     }),
 });
