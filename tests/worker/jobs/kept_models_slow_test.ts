@@ -35,32 +35,31 @@ const LOADED = "loaded the network";
 
 const FILES = {
   "sleap_nn/__init__.py": "__version__ = '0.3.5'",
-  "sleap_nn/system_info.py": "get_nvidia_driver_version = get_package_info = str",
-  "sleap_nn/inference/loaders.py": `
-def _load_training_config(folder):
-    return {}, False
-def _load_lightning_module(kind, folder, model_type):
+  "sleap_nn/inference/loaders.py": "",
+  "sleap_nn/cli.py": `${PROBE}
+import dataclasses
+from types import SimpleNamespace
+from sleap_rtc_worker.shortcuts.kept_model import keep_model
+run_plainly, leaked = run_order, []
+def load():
     print("${LOADED}")
     with open("/proc/self/comm", "w") as name:
         name.write("${ON_GPU}")
-    return object(), {}, "unet"
-`,
-  "sleap_nn/cli.py": `${PROBE}
-plain_cli, leaked = cli, []
-def cli():
-    from sleap_nn.inference import loaders
+    return SimpleNamespace(predictor=SimpleNamespace(device="cuda"))
+def run_order(order, options):
     assert "LEFT_BEHIND" not in os.environ and os.environ["CUDA_VISIBLE_DEVICES"] == "GPU-one"
     os.environ["LEFT_BEHIND"] = "1"
-    action = int(sys.argv[sys.argv.index("--batch_size") + 1])
+    action = action_in(options)
     for name in ("best.ckpt", "training_config.yaml"):
         with open("output/" + name, "w") as file:
             file.write(str(action == ${HAS_OTHER_WEIGHTS}))
-    loaders._load_lightning_module(object, os.path.abspath("output"), model_type="bottomup")
+    with_model = dataclasses.replace(order, models=[os.path.abspath("output")])
+    keep_model(with_model, {"gui": "--gui" in options}, load)
     if action == ${LEAKS_MEMORY}:
         leaked.append(b"x" * 300 * 2**20)
     if action == ${LEAKS_FILES}:
         leaked.extend(open(os.devnull) for _ in range(20))
-    plain_cli()
+    run_plainly(order, options)
 `,
   // The first import of the exports and the quality stage.
   "numpy.py": `
@@ -205,27 +204,17 @@ for (
   });
 }
 
-const LOADERS = "sleap_nn/inference/loaders.py";
-
-gpuTest("a model with an untested backbone is loaded for each video", async (scene, client) => {
-  for (const id of [task(1), task(2)]) {
-    equal(await calls(scene, client, id), 1);
-    match(scene.log(id).join("\n"), /the backbone swint is untested/);
-  }
-}, { files: { [LOADERS]: FILES[LOADERS].replace("unet", "swint") } });
-
-gpuTest(
-  "other weights are loaded, and an untested option gets a new fork",
-  async (scene, client) => {
-    await calls(scene, client, task(1));
-    await calls(scene, client, task(2), HAS_OTHER_WEIGHTS);
-    ok(scene.log(task(2)).includes(LOADED));
-    equal(await calls(scene, client, task(3)), 1);
-    equal(await calls(scene, client, task(4), SUCCEEDS, { options: { gui: true } }), 1);
-    match(scene.log(task(4)).join("\n"), /reuse is untested with --gui/);
+gpuTest("other weights or options are loaded, and end the fork", async (scene, client) => {
+  const changes = [[HAS_OTHER_WEIGHTS, {}], [SUCCEEDS, { options: { gui: true } }]] as const;
+  for (const [at, [action, more]] of changes.entries()) {
+    equal(await calls(scene, client, task(2 * at + 1)), 1);
+    const id = task(2 * at + 2);
+    equal(await calls(scene, client, id, action, more), 2);
+    ok(scene.log(id).includes(LOADED));
+    ok(scene.log(id).includes("This process is not reused, because the model has changed"));
     deepEqual(await processesOnGpu(), []);
-  },
-);
+  }
+});
 
 gpuTest("a task in a reused fork survives a restart, and frees the GPU", async (scene, client) => {
   await calls(scene, client, task(1));
@@ -326,13 +315,13 @@ gpuTest(
 
 /** Like sleap-nn, it takes the last batch size. The third video needs more memory than the others. */
 const SMALL_GPU = `${FILES["sleap_nn/cli.py"]}
-roomy_cli = cli
-def cli():
-    size = int(sys.argv[-sys.argv[::-1].index("--batch_size")])
+run_with_room = run_order
+def run_order(order, options):
+    size = int(options[-options[::-1].index("--batch_size")])
     print("size", size, flush=True)
-    if size > (16 if "t3/" in " ".join(sys.argv) else 32):
+    if size > (16 if "t3/" in order.predictions else 32):
         sys.exit("torch.OutOfMemoryError: CUDA out of memory")
-    roomy_cli()
+    run_with_room(order, options)
 `;
 
 for (const cpuSlotCount of [0, 1]) {

@@ -10,7 +10,7 @@ import { selfPlaces } from "../../../lib/os/self_command.ts";
 import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, until, withFolder } from "../../support/condition.ts";
-import { pythonWith } from "../trainer/python_stand_in.ts";
+import { PROBE_FILES, pythonWith } from "../trainer/python_stand_in.ts";
 import { isAlive } from "../trainer/trainer_scene.ts";
 import {
   jobOf,
@@ -27,16 +27,18 @@ export const CRASHES = 3;
 export const WAITS = 4;
 /**
  * Reports in which process it ran, and what it could see. That takes a module inside the process,
- * which a shell script cannot be. It imitates neither sleap-nn's progress nor its answers to signals.
+ * which a shell script cannot be. It counts its one frame only at its end, and cannot stop early.
  */
 export const PROBE = `
 import json, os, signal, sys, time, uuid
+from sleap_rtc_worker.stage.progress import Progress
+from sleap_rtc_worker.stage.stop_request import accept_stop
 IMPORT, IMPORTER, calls = uuid.uuid4().hex, os.getpid(), []
 print("a warning", file=sys.stderr)
-def cli():
-    option = lambda name: sys.argv[sys.argv.index(name) + 1]
+action_in = lambda options: int(options[options.index("--batch_size") + 1])
+def run_order(order, options):
     calls.append(1)
-    action = int(option("--batch_size"))
+    action = action_in(options)
     print("begun", flush=True)
     if action == ${FAILS}:
         print("ValueError: no frames", file=sys.stderr)
@@ -45,18 +47,25 @@ def cli():
         os.kill(os.getpid(), signal.SIGKILL)
     while action == ${WAITS} and not os.path.exists(os.path.dirname(__file__) + "/go"):
         time.sleep(0.01)
-    with open(option("-o"), "w") as file:
+    with open(order.predictions, "w") as file:
         json.dump({
             "import": IMPORT,
             "is_fork": IMPORTER != os.getpid(),
             "calls": len(calls),
-            "input": open(option("--data_path")).read(6),
-            "is_input_writable": os.access(option("--data_path"), os.W_OK),
+            "input": open(order.source).read(6),
+            "is_input_writable": os.access(order.source, os.W_OK),
             "jobs": os.listdir(".."),
         }, file)
+    accept_stop()
+    Progress("predicting", 1).report(1)
 `;
 /** The first import of the quality stage ends it, since the probe writes no real predictions. */
-const PACKAGES = { "sleap_nn/cli.py": PROBE, "h5py.py": "", "numpy.py": "raise SystemExit" };
+const PACKAGES = {
+  ...PROBE_FILES,
+  "sleap_nn/cli.py": PROBE,
+  "h5py.py": "",
+  "numpy.py": "raise SystemExit",
+};
 const resultSchema = z.object({
   import: z.string(),
   is_fork: z.boolean(),
@@ -67,8 +76,6 @@ const resultSchema = z.object({
 });
 
 export const PRINTED = new Set([
-  "[patch_skipped] The installed packages lack sleap_nn.inference.predictor:Predictor._make_provider, " +
-  "so predictions show no progress, cannot stop or continue, and use no shortcut",
   "a warning",
   "begun",
   "Measuring the quality",

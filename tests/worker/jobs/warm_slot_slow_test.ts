@@ -264,8 +264,8 @@ class OmegaConf:
         return [open(path).read()]
 `,
       "sleap_nn/cli.py": `${PROBE}
-plain_cli = cli
-def cli():
+run_plainly = run_order
+def run_order(order, options):
     from omegaconf import OmegaConf
     loaded = []
     for text in "aab":
@@ -273,7 +273,7 @@ def cli():
             file.write(text)
         loaded.append(OmegaConf.load("output/config").pop())
     print("loaded", " ".join(loaded) + ", parsed", OmegaConf.parsed)
-    plain_cli()
+    run_plainly(order, options)
 `,
     },
   },
@@ -336,13 +336,6 @@ const EXPORT_FAULTS = {
   "damages earlier results": "predictions.write_text(''); sys.exit(1)",
   "removes earlier results": "predictions.unlink(); sys.exit(1)",
 };
-/** Tracking fails unless it can patch these names, which keeps a user's labels. */
-const TRACKER_FILES = {
-  "h5py.py": "def File(*_): raise OSError",
-  "sleap_nn/inference/predictor.py": "apply_tracking = None",
-  "sleap_nn/inference/tracking.py": "apply_tracking = None",
-  "sleap_io.py": "class Video: open = None",
-};
 /** A job without a model runs under `job-stages`, with one client for each stage. */
 const STAGE_RUNNERS = {
   "one client": {},
@@ -363,7 +356,7 @@ for (const [what, fault] of Object.entries(EXPORT_FAULTS)) {
         ["measured", "predictions.slp", WARNINGS_NAME],
       );
       match(Deno.readTextFileSync(join(output, WARNINGS_NAME)), /^The nwb export is missing.*\n$/);
-    }, { files: { ...exportsWith(fault), ...TRACKER_FILES } });
+    }, { files: exportsWith(fault) });
   }
 }
 

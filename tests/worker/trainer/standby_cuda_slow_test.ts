@@ -14,7 +14,6 @@ import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 const IMPORTS = `
 import contextlib, importlib, os, sys
 from sleap_rtc_worker.warm.fork_safety import postpone_cuda
-from sleap_rtc_worker.shortcuts.tracking_forks import import_for_forks
 
 postpone_cuda()
 import torch
@@ -25,7 +24,7 @@ torch._C._cuda_init = lambda: calls.append("init")
 for module in sys.argv[1:]:
     with contextlib.suppress(ImportError):
         importlib.import_module(module)
-import_for_forks()
+import sleap_rtc_worker.prediction.job
 print(torch.cuda.is_available(), torch.cuda.device_count(), calls)
 
 # The record must show a call that does initialize CUDA.
