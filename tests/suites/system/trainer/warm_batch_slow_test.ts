@@ -39,9 +39,9 @@ for (const [pipeline, heads] of Object.entries(TESTED)) {
     const printed = jobFolders(lab.path("home", "workers"))
       .map((job) => Deno.readTextFileSync(new RunFolder(join(job, "run")).output));
     // A short task says so before it tracks, a long one after its prediction, and both at their end.
-    const steps = new RegExp(`${GPU_UNNEEDED}|Started tracking|Inference complete`, "g");
-    const short = [GPU_UNNEEDED, "Started tracking", "Inference complete", GPU_UNNEEDED];
-    const long = ["Started tracking", "Inference complete", GPU_UNNEEDED, GPU_UNNEEDED];
+    const steps = new RegExp(`${GPU_UNNEEDED}|Started tracking|in blocks`, "g");
+    const short = [GPU_UNNEEDED, "Started tracking", GPU_UNNEEDED];
+    const long = ["in blocks", GPU_UNNEEDED, GPU_UNNEEDED];
     const isLong = (text: string) => text.includes("Tracking the frames in blocks");
     for (const text of printed) deepEqual(text.match(steps), isLong(text) ? long : short, text);
     equal(printed.filter(isLong).length, 1, printed.join(""));

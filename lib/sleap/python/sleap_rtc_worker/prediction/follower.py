@@ -105,12 +105,12 @@ def can_follow(settings: Settings) -> bool:
     return not is_cuda_initialized()
 
 
-def follow(settings: Settings, predict: Callable[[Settings, Connection], None]) -> None:
+def follow(settings: Settings, predict: Callable[[Connection], None]) -> None:
     stop, (ours, theirs) = accept_stop(), Pipe(duplex=False)
     # Any decoder must be closed, since its threads would be missing in a fork.
     gc.collect()
     server = PROCESS.model_server and connect(PROCESS.model_server)
-    pid = 0 if server else start_fork(lambda: predict(settings, theirs))
+    pid = 0 if server else start_fork(lambda: predict(theirs))
 
     def send(number: int) -> None:
         with contextlib.suppress(ProcessLookupError):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import array
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
@@ -47,7 +48,7 @@ class CountedPictures:
         self._is_grey = self._backend.shape[-1] == 1
         self._may_have_colour = colour_keeper().doubts(self._backend)
         surveyed = source.keys if source.all_shards is None else source.all_shards
-        readable = np.setdiff1d(surveyed, list(reader.video.lost)).tolist()
+        readable = array.array("q", np.setdiff1d(surveyed, list(reader.video.lost)))
         self.surveyor = Surveyor(readable) if len(readable) >= SURVEYED_FRAMES_MIN else None
 
     def read(self, position: int) -> Picture | None:
