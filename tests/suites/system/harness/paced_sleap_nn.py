@@ -38,21 +38,28 @@ def allocate(batch_size):
 @attrs.define
 class Outputs:
     pred_keypoints: torch.Tensor
+    pred_peak_values: torch.Tensor
+    instance_scores: torch.Tensor
     frame_indices: torch.Tensor
     video_indices: torch.Tensor
 
     def slim(self):
         return self
 
+    def to_instances(self, skeleton, at):
+        fields = self.pred_keypoints, self.pred_peak_values, self.instance_scores
+        return [
+            sio.PredictedInstance.from_numpy(points, skeleton, values, float(score))
+            for points, values, score in zip(*(field[at].numpy() for field in fields))
+            if np.isfinite(points).any()
+        ]
+
     def to_labels(self, skeleton, videos, tracks=None, keep_empty_frames=True):
-        frames = []
-        for poses, index, video in zip(*(x.numpy() for x in attrs.astuple(self, recurse=False))):
-            instances = [
-                sio.PredictedInstance.from_numpy(points, skeleton, np.ones(2), 0.5)
-                for points in poses
-                if np.isfinite(points).any()
-            ]
-            frames.append(sio.LabeledFrame(videos[video], int(index), instances))
+        keys = zip(self.video_indices.tolist(), self.frame_indices.tolist())
+        frames = [
+            sio.LabeledFrame(videos[video], frame, self.to_instances(skeleton, at))
+            for at, (video, frame) in enumerate(keys)
+        ]
         return sio.Labels(frames, videos=list(videos), skeletons=[skeleton])
 
 
@@ -97,7 +104,9 @@ class Predictor:
             done += len(batch.images)
             crawl = 0.2 if Path(sys.prefix, "held_pace").exists() else 0
             time.sleep(max(crawl, since + done / self.rate - time.monotonic()))
-            fields = [*map(poses_in, batch.images)], batch.frame_indices, batch.video_indices
+            poses = np.array([*map(poses_in, batch.images)])
+            scores = np.ones(poses.shape[:3]), np.full(poses.shape[:2], 0.5)
+            fields = poses, *scores, batch.frame_indices, batch.video_indices
             yield Outputs(*(torch.from_numpy(np.array(field)) for field in fields))
 
     def to_labels(self, batches, videos=(), keep_empty_frames=True):
