@@ -11,6 +11,7 @@ from machines import ROOT, wait_for
 PROGRAMS = Path(__file__).parent / "programs"
 FIXTURES = ROOT / "tests/fixtures"
 STAND_IN = ROOT / "tests/suites/system/harness/stand_in_sleap_nn.sh"
+PROBE = ROOT / "tests/worker/trainer/probed_prediction.py"
 INPUTS = LABELS, VIDEO, PREDICTIONS = "flies.pkg.slp", "flies.mp4", "predictions.slp"
 # A job fails unless it can patch these.
 PATCHED_NAMES = "class Video:\n    open = None\nclass Labels:\n    save = None\n"
@@ -39,6 +40,8 @@ class Trainer:
         for name in "sleap_nn/__init__.py", "h5py.py", "numpy.py":
             (packages / name).touch()
         shutil.copy(PROGRAMS / "cli.py", packages / "sleap_nn")
+        shutil.copy(PROBE, packages)
+        (packages / "probe.pth").write_text(f"import {PROBE.stem}")
         shutil.copy(PROGRAMS / "opencv.py", packages / "cv2.py")
         shutil.copy(PROGRAMS / "video_reading.py", packages / "sleap_io/io")
         (packages / "sleap_io/__init__.py").write_text(PATCHED_NAMES)
