@@ -220,10 +220,13 @@ async function listImages(folder: string): Promise<string[]> {
 function inFrameOrder(names: readonly string[], given: string): readonly string[] {
   const order = orderPictures(names);
   if (order.type === "ordered") return order.names;
+  const examples = someNames(order.examples);
+  const problem = order.type === "mixed"
+    ? `mixes several series of images, which start with ${examples}`
+    : `has images whose names do not give one certain order, such as ${examples}`;
   throw new InputRefused(
-    `${given} mixes several series of images, which start with ${someNames(order.examples)}. ` +
-      "Move each series to a folder of its own, or rename the images so that they differ only in " +
-      "the frame's number.",
+    `${given} ${problem}. Move each series to a folder of its own, or rename the images so that ` +
+      "they differ only in the frame's number.",
   );
 }
 
