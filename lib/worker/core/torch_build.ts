@@ -3,8 +3,8 @@
  * limit it too, because each CUDA version drops old architectures and adds new ones.
  *
  * The tables follow PyTorch's CUDA support matrix (RELEASE.md) and NVIDIA's minor version
- * compatibility. Each CUDA build has a release whose Linux x64 wheel on PyPI is that build, so that
- * a PyPI mirror is all that such a machine needs.
+ * compatibility. Each CUDA build but `cu126` has a safe release whose Linux x64 wheel on PyPI is that
+ * build, so that a PyPI mirror is all that such a machine needs.
  */
 
 import { GIGABYTE } from "../../base/quantity.ts";
@@ -45,8 +45,6 @@ export interface TorchSource {
   readonly requirement: string;
   /** The approximate size of the whole installation. */
   readonly bytes: number;
-  /** Whether it is older than {@linkcode SAFE_TORCH}. */
-  readonly isUnsafe?: boolean;
 }
 
 interface BuildInfo {
@@ -58,8 +56,6 @@ interface BuildInfo {
   readonly excluded?: readonly string[];
   /** The systems on which PyPI's wheel is this build. */
   readonly onPypi: readonly WheelSystem[];
-  /** An older release whose Linux x64 wheel on PyPI is this build, as the last resort. */
-  readonly olderOnPypi?: string;
 }
 
 const NEWEST_TORCH = "2.16.0";
@@ -100,7 +96,6 @@ const BUILDS: Readonly<Record<TorchBuild, BuildInfo>> = {
     driverMin: 525,
     kernels: onX64(["5.0", "6.0", "7.0", ...TURING_TO_HOPPER]),
     onPypi: [],
-    olderOnPypi: "2.7.1",
   },
   mps: {
     torch: NEWEST_TORCH,
@@ -190,7 +185,7 @@ function isKernelFor(kernel: string, capability: string): boolean {
  * the machine's may mirror the build. For the CPU, any build works, and the others are only larger.
  */
 export function torchSources(system: WheelSystem, build: TorchBuild): TorchSource[] {
-  const { torch, onPypi, olderOnPypi } = BUILDS[build];
+  const { torch, onPypi } = BUILDS[build];
   const bytes = isCudaBuild(build) ? CUDA_BYTES : PLAIN_BYTES;
   const requirement = `torch==${torch}`;
   if (onPypi.includes(system)) return [{ index: "machine", requirement, bytes }];
@@ -201,9 +196,6 @@ export function torchSources(system: WheelSystem, build: TorchBuild): TorchSourc
       requirement: build === "cpu" ? requirement : `${requirement}+${build}`,
       bytes: CUDA_BYTES,
     },
-    ...olderOnPypi !== undefined && system === "linux-x86_64"
-      ? [{ index: "machine" as const, requirement: `torch==${olderOnPypi}`, bytes, isUnsafe: true }]
-      : [],
   ];
 }
 

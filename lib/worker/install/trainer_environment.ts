@@ -8,7 +8,7 @@ import { formatBytes } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { freeBytes } from "../../os/disk_space.ts";
 import { namesIn } from "../../os/folder_content.ts";
-import { installedBuild, SAFE_TORCH, type TorchSource } from "../core/torch_build.ts";
+import { installedBuild, type TorchSource } from "../core/torch_build.ts";
 import { environmentProgram } from "../trainer/managed_trainers.ts";
 import {
   type PackageResolution,
@@ -117,16 +117,11 @@ async function chooseSource(
           : `Using this machine's index instead, which also has the ${plan.build} build.`,
       );
     }
-    if (source.isUnsafe) {
-      report(
-        `Warning: it has that build only in a PyTorch before ${SAFE_TORCH}, which a malicious model ` +
-          `can attack. Keep the sandbox on, or name a mirror of PyTorch's ${plan.build} index with UV_INDEX.`,
-      );
-    }
     return { source, resolution };
   }
   const mirror = plan.sources.length > 1
-    ? ` For a mirror of PyTorch's ${plan.build} index, use UV_INDEX.`
+    ? ` Allow this machine to reach download.pytorch.org, or run \`sleap-rtc trainer install\` with ` +
+      `UV_INDEX set to a mirror of https://download.pytorch.org/whl/${plan.build}.`
     : "";
   const advice = UNTRUSTED.test(lastErrors.join())
     ? ADD_CERTIFICATE

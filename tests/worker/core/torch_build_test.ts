@@ -79,7 +79,6 @@ Deno.test("a CUDA build never has a source that could supply another build", () 
   deepEqual(sources("linux-x86_64", "cu126"), [
     "pytorch torch==2.10.0",
     "machine torch==2.10.0+cu126",
-    "machine torch==2.7.1",
   ]);
   deepEqual(sources("windows-x86_64", "cu126"), [
     "pytorch torch==2.10.0",

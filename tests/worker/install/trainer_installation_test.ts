@@ -113,7 +113,7 @@ const failures: [what: string, Attempt, error: RegExp][] = [
   ],
   [
     "no index has the CUDA build",
-    { system: "windows-x86_64", variables: { ON_RESOLVE: fail("No solution") } },
+    { variables: { ON_RESOLVE: fail("No solution") } },
     /Cannot find sleap-nn 0.3.5 with PyTorch's cu126 build: No solution\. .*UV_INDEX/,
   ],
   [
