@@ -28,7 +28,9 @@ test("a download reports the model's metrics", TRAINER, async ({ signaling, requ
   );
 });
 
-const TRACKER = `cp '${fixture("predictions.slp")}' output/predictions.slp`;
+const TRACKER = `cp '${fixture("predictions.slp")}' output/predictions.slp
+mkdir output/videos
+cp '${fixture("flies.mp4")}' output/videos/arena.mp4`;
 
 test("a review uses results that another command has just saved", TRACKER, async (scene) => {
   const { signaling, request, request: { folder, packagePath, spec: { package: input } } } = scene;

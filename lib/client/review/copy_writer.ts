@@ -1,6 +1,6 @@
 /** Writes the proofreading copies of one folder, and records what each was made from. */
 
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { moveIfAbsent } from "../../results/safe_move.ts";
@@ -10,6 +10,7 @@ import { readParts, writeFully } from "../../os/file_bytes.ts";
 import { randomName } from "../../os/random_ids.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import type { SuggestedSwap } from "../../sleap/quality/suggested_swaps.ts";
+import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { saveReview } from "../local/seen_results.ts";
 import { taskOf } from "../study/core/job_record.ts";
 import { counts, currentOf, type RecordingView } from "../study/core/recording_state.ts";
@@ -20,6 +21,8 @@ import { faultOf, ifPresent } from "../study/study_disk.ts";
 import type { StudyState } from "../study/study_state.ts";
 import { changeFolderRecord } from "../study/study_upkeep.ts";
 import { unreadableText, versionProblem } from "../study/study_warnings.ts";
+import { hasSeekNumbers } from "./core/prediction_request.ts";
+import { droppedFramesReason, frameNumbers } from "./frame_numbers.ts";
 import { findMovedVideos } from "./moved_videos.ts";
 import { requestOf } from "./prediction_origin.ts";
 
@@ -32,6 +35,8 @@ interface WantedCopy {
   readonly file: string;
   /** Whether the user has asked for a new file of this name. */
   readonly isNew: boolean;
+  /** The quality of each of its videos. */
+  readonly rows: readonly VideoQuality[];
 }
 
 /** What became of one video. */
@@ -66,7 +71,7 @@ export class CopyWriter implements AsyncDisposable {
    * @throws {LabelsRefused} If that version is unreadable.
    */
   async copy(
-    { predictions, reviewed, file, isNew }: WantedCopy,
+    { predictions, reviewed, file, isNew, rows }: WantedCopy,
     frames: readonly SuggestedSwap[],
   ): Promise<CopyOutcome> {
     const { disk } = this.#study;
@@ -95,8 +100,8 @@ export class CopyWriter implements AsyncDisposable {
     if (base === undefined) {
       return { type: "left_out", reason: versionProblem(video) ?? "It cannot be read." };
     }
-    const written = await this.#write({ source: base.path, predictions, file }, frames);
-    if (written === undefined) return { type: "kept", file };
+    const written = await this.#write({ source: base.path, predictions, file }, frames, rows);
+    if (written.type !== "written") return written;
     const { sha256, videos } = written;
     this.#records.set(file, { ...await this.#describe(video, predictions, base), sha256 });
     this.#addSource(video, predictions);
@@ -158,21 +163,33 @@ export class CopyWriter implements AsyncDisposable {
     };
   }
 
-  /** Returns `undefined` if the copy has appeared meanwhile. */
+  /** Keeps a copy that has appeared meanwhile. */
   #write(
     { source, predictions, file }: Record<"source" | "predictions" | "file", string>,
     frames: readonly SuggestedSwap[],
+    rows: readonly VideoQuality[],
   ) {
     const { labels } = this.#reader;
     return withStagingFile(file, async (copy) => {
       // This names the source, and not the copy, if it is unreadable.
       await labels.requireSelfContained([source]);
       await copyContent(source, copy);
-      const moved = await findMovedVideos(source, await requestOf(predictions), labels);
+      const request = await requestOf(predictions);
+      const moved = await findMovedVideos(source, request, labels);
       const videos = await labels.addSuggestions({ copy, source, frames, moved });
+      for (const { video, videoIndex, figures } of rows) {
+        const path = videos[videoIndex ?? 0];
+        if (!path || hasSeekNumbers(video, request)) continue;
+        const isShort = figures !== undefined && figures.framesRead < (figures.framesExpected ?? 0);
+        const numbers = await frameNumbers(resolve(dirname(source), path), isShort);
+        if (numbers.type === "same" || numbers.type === "absent") continue;
+        // The copy is exported in place of the predictions, so its frames must keep their numbers.
+        const reason = numbers.type === "unknown" ? numbers.reason : droppedFramesReason(path);
+        return { type: "left_out", reason } as const;
+      }
       const { sha256 } = await digestFile(copy);
-      if (!await moveIfAbsent(copy, file)) return undefined;
-      return { sha256, videos: videos.map((video) => video ?? file) };
+      if (!await moveIfAbsent(copy, file)) return { type: "kept", file } as const;
+      return { type: "written", sha256, videos: videos.map((video) => video ?? file) } as const;
     });
   }
 }

@@ -6,8 +6,7 @@ import { Failure } from "../../base/failure.ts";
 import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
-import { pathExistsSync } from "../../os/disk/existence.ts";
-import { probeSync } from "../../os/disk/probe.ts";
+import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
 
 /** @throws {UsageError} If `output` exists, or is not the name of a project. */
 export function newProjectPath(output: string): string {
@@ -37,22 +36,8 @@ export function unpredictedWarnings(rows: readonly VideoQuality[]): string[] {
 
 /** @param folder Where relative paths start. */
 export function unavailableVideoWarnings(videos: readonly string[], folder: string): string[] {
-  const absent: string[] = [];
-  const unreadable: string[] = [];
-  for (const path of new Set(videos)) {
-    const found = probeSync(resolve(folder, path));
-    if (found.state === "absent") absent.push(path);
-    if (found.state === "unknown") unreadable.push(`${path} (${found.reason})`);
-  }
-  return [
-    ...absent.slice(0, 1).map((first) =>
-      `SLEAP will ask for ${count(absent.length, "video")} not found here, such as ${first}.`
-    ),
-    ...unreadable.slice(0, 1).map((first) =>
-      `Cannot read ${
-        count(unreadable.length, "video")
-      }, such as ${first}, so dropped frames were ` +
-      "not looked for. Restore the access, and make a new review."
-    ),
-  ];
+  const absent = [...new Set(videos)].filter((path) => !isVisibleSync(resolve(folder, path)));
+  return absent.slice(0, 1).map((first) =>
+    `SLEAP will ask for ${count(absent.length, "video")} not found here, such as ${first}.`
+  );
 }

@@ -9,20 +9,19 @@ import { PictureIndex } from "../../sleap/labels/data_set/core/picture_index.ts"
 import { withPictures } from "../../sleap/labels/data_set/frame_pictures.ts";
 import { labelledFrames } from "../../sleap/labels/data_set/labelled_frames.ts";
 import { MOVES, type ReviewCandidate } from "../../sleap/labels/review/core/frame_choice.ts";
-import { isNearDamage, seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";
+import { isNearDamage } from "../../sleap/labels/review/seek_numbers.ts";
 import type { ReviewSource } from "../../sleap/labels/review/review_source.ts";
 import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
-import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
-import { countsFrames, hasModel } from "./core/prediction_request.ts";
+import { countsFrames, hasModel, hasSeekNumbers } from "./core/prediction_request.ts";
 import {
   requestOf,
   type SubmittedJobs,
   type TrainingLabels,
   trainingLabels,
 } from "./prediction_origin.ts";
-import { isVisibleSync } from "../../os/disk/existence.ts";
+import { droppedFramesReason, frameNumbers } from "./frame_numbers.ts";
 
 const entrySchema = z.object({ backend: z.object({ shape: z.tuple([z.int()], z.unknown()) }) });
 
@@ -42,35 +41,41 @@ export async function reviewableFrames(
   warnings: string[],
 ): Promise<ReviewableFrame[]> {
   const predicted = [];
-  const uneven: Record<"renumbered" | "unchecked", string[]> = { renumbered: [], unchecked: [] };
+  const renumbered: string[] = [];
+  const unknown: string[] = [];
   let trained: RequestInfo | undefined;
   for (const source of sources) {
     const request = await requestOf(source.file);
     // All files of a job have the same model.
     trained ??= request;
-    const isCounted = countsFrames(source.rows[0]?.video ?? "", request);
+    const input = source.rows[0]?.video ?? "";
     const frames: ReviewableFrame[] = [];
     for (const [index, own] of Map.groupBy(source.candidates, ({ video }) => video)) {
       const video = source.videos[index];
       if (video === undefined) continue;
-      const local = resolve(dirname(source.file), video.path);
-      const timeline = isCounted && isVisibleSync(local) ? await readTimeline(local) : undefined;
-      const translation = timeline && seekNumbers(timeline);
-      const numberOf = timeline?.hasErraticSeeks ? undefined : translation;
       const { figures, flags = [] } = source.rows.find(({ videoIndex }) => videoIndex === index) ??
         {};
-      if (numberOf !== undefined) uneven.renumbered.push(video.path);
-      else if (translation !== undefined) uneven.unchecked.push(video.path);
       const claimed = request?.options["frames"] === undefined
         ? claimedFrames(video.entry)
         : undefined;
       const expected = Math.max(claimed ?? 0, figures?.framesExpected ?? 0);
-      if (isCounted && !timeline && figures && figures.framesRead < expected) {
-        uneven.unchecked.push(video.path);
+      const isShort = figures !== undefined && figures.framesRead < expected;
+      const local = resolve(dirname(source.file), video.path);
+      const numbers = hasSeekNumbers(input, request)
+        ? undefined
+        : await frameNumbers(local, isShort);
+      if (numbers?.type === "shifted" && !countsFrames(input, request)) {
+        unknown.push(droppedFramesReason(local));
+        continue;
       }
+      if (numbers?.type === "unknown" || numbers?.type === "absent") {
+        unknown.push(numbers.reason);
+        continue;
+      }
+      if (numbers?.type === "shifted") renumbered.push(video.path);
       const damaged = flags.flatMap(({ kind, ranges }) => kind === "truncated" ? ranges : []);
       for (const one of own.filter(({ frame }) => !isNearDamage(frame, damaged))) {
-        const frame = numberOf === undefined ? one.frame : numberOf(one.frame);
+        const frame = numbers?.type === "shifted" ? numbers.numberOf(one.frame) : one.frame;
         // The quality table counts only jumps of a whole, tracked animal, and must not be contradicted.
         const reason = one.reason === MOVES.jump && figures?.jumps === 0
           ? MOVES.change
@@ -80,7 +85,7 @@ export async function reviewableFrames(
     }
     predicted.push({ path: source.file, frames });
   }
-  warnings.push(...timingWarnings(uneven));
+  warnings.push(...timingWarnings(renumbered, unknown));
   const labelled = trained && hasModel(trained)
     ? await readLabelled(
       await trainingLabels(trained, history, dirname(sources[0]?.file ?? "")),
@@ -133,18 +138,13 @@ async function readLabelled({ paths, unreadable }: TrainingLabels, warnings: str
   return files;
 }
 
-function timingWarnings(
-  { renumbered, unchecked }: Record<"renumbered" | "unchecked", readonly string[]>,
-): string[] {
+/** @param unknown The reason for each video that is left out. */
+function timingWarnings(renumbered: readonly string[], unknown: readonly string[]): string[] {
   return [
     ...renumbered.slice(0, 1).map((first) =>
       `Frames were dropped in ${count(renumbered.length, "video")}, such as ${first}. The review ` +
       "numbers their frames as SLEAP does after a jump, which differs from the predictions."
     ),
-    ...unchecked.slice(0, 1).map((first) =>
-      `Frames may have been dropped in ${count(unchecked.length, "video")}, such as ${first}, ` +
-      "and SLEAP would then show predictions on other pictures. If it does, re-encode the video " +
-      "and track it again."
-    ),
+    ...unknown.slice(0, 1).map((first) => `Left out ${count(unknown.length, "video")}. ${first}`),
   ];
 }

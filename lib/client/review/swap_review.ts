@@ -5,9 +5,7 @@ import { dirname, resolve } from "node:path";
 import { count } from "../../text/amount.ts";
 import { badInput, UsageError } from "../../base/usage_error.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
-import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
 import { type SuggestedSwap, suggestedSwaps } from "../../sleap/quality/suggested_swaps.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
@@ -28,7 +26,7 @@ import {
   unpredictedWarnings,
 } from "./review_output.ts";
 import { reviewSize } from "./core/review_size.ts";
-import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 
 /** A new copy, and the first file of each of its videos. */
 interface WrittenCopy {
@@ -77,7 +75,7 @@ export async function reviewSwaps(
       signal?.throwIfAborted();
       const rows = byFile.get(predictions) ?? [];
       const places = rows.flatMap((row) => suggestedSwaps(row, placesMax));
-      const wanted = { predictions, reviewed: rows[0]?.predictions, file, isNew: isOneFile };
+      const wanted = { predictions, reviewed: rows[0]?.predictions, file, isNew: isOneFile, rows };
       const outcome = await writer.copy(wanted, places).catch(leftOut);
       if (outcome.type === "left_out") {
         warnings.push(`Left out ${shownPath(predictions)}: ${outcome.reason}`);
@@ -94,7 +92,7 @@ export async function reviewSwaps(
   }
   if (copies.length === 0) throw nothingToReview(jobId, warnings.slice(0, 3).join(" "));
   await using after = new StudyState(known, { copyFolders: [folder] });
-  warnings.push(...await copyWarnings(written, signal), ...await stateWarnings(copies, after));
+  warnings.push(...copyWarnings(written), ...await stateWarnings(copies, after));
   const [animals, ...others] = new Set(
     all.flatMap(({ figures }) => figures ? [figures.statedAnimals] : []),
   );
@@ -200,19 +198,8 @@ function nothingToReview(jobId: string, why: string): UsageError {
   return badInput(`${jobId} has no possible swaps to review. ${why}`);
 }
 
-async function copyWarnings(
-  written: readonly WrittenCopy[],
-  signal: AbortSignal | undefined,
-): Promise<string[]> {
+function copyWarnings(written: readonly WrittenCopy[]): string[] {
   const edited = written.flatMap(({ base }) => base.isCorrected ? base.path : []);
-  const uneven: string[] = [];
-  for (const { places, videos } of written) {
-    signal?.throwIfAborted();
-    for (const video of new Set(places.flatMap((place) => videos[place.video] ?? []))) {
-      const timeline = isVisibleSync(video) ? await readTimeline(video) : undefined;
-      if (timeline && seekNumbers(timeline)) uneven.push(video);
-    }
-  }
   const unsearched = written.flatMap(({ rows }) => rows.filter((row) => !row.possibleSwaps));
   return [
     ...edited.slice(0, 1).map((first) =>
@@ -225,10 +212,6 @@ async function copyWarnings(
       `Nothing is suggested in ${
         count(unsearched.length, "video")
       } without tracks or measurements, such as ${video}.`
-    ),
-    ...uneven.slice(0, 1).map((first) =>
-      `Frames were dropped in ${count(uneven.length, "video")}, such as ${first}, so SLEAP may ` +
-      "show poses on other pictures after a jump. If it does, re-encode the video and track it again."
     ),
     ...unavailableVideoWarnings(written.flatMap(({ videos }) => videos), "."),
   ];

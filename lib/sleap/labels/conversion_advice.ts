@@ -35,6 +35,12 @@ export function videoConversion(path: string): string {
     "-framerate, the file has its own times, so leave that option out.";
 }
 
+/** Returns the command that repeats a picture for each dropped frame, so that all keep their times. */
+export function gapFillingCommand(path: string): string {
+  const target = pathWord(withEnding(path, ".even.mp4"));
+  return `ffmpeg -i ${pathWord(path)} -fps_mode cfr -crf 18 -pix_fmt yuv420p ${target}`;
+}
+
 /** Returns whether a file that begins with `text` is a table of DeepLabCut. */
 export function isDeepLabCutTable(text: string): boolean {
   return /^"?scorer"?,/.test(text);

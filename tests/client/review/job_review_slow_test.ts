@@ -1,7 +1,7 @@
 /** Tests the project that a review writes from `predictions.slp`, whose every tenth frame has a spurious fly. */
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
-import { readdirSync } from "node:fs";
+import { appendFileSync, copyFileSync, mkdirSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { reviewJob } from "../../../lib/client/review/job_review.ts";
@@ -19,7 +19,13 @@ import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
 
-const PREDICTIONS = fixture("predictions.slp");
+/** Copies the predictions into `folder`, with `video` as their recording. */
+function predictionsIn(folder: string, video = "flies.mp4"): string {
+  mkdirSync(join(folder, "videos"), { recursive: true });
+  copyFileSync(fixture(video), join(folder, "videos/arena.mp4"));
+  copyFileSync(fixture("predictions.slp"), join(folder, "predictions.slp"));
+  return join(folder, "predictions.slp");
+}
 
 function row(predictions: string | undefined, ...flags: QualityFlag[]): VideoQuality {
   const measured = { figures: undefined, unmeasured: undefined, severity: 0 };
@@ -36,9 +42,8 @@ function review(output: string, frames: number, ...rows: VideoQuality[]) {
 
 Deno.test("a review has the doubtful frames as predictions, which cannot be trained on", () =>
   withFolder(async (folder) => {
-    const { file, frames, warnings } = await review(join(folder, "new/r.slp"), 3, row(PREDICTIONS));
+    const { file, frames } = await review(join(folder, "new/r.slp"), 3, row(predictionsIn(folder)));
     deepEqual(frames.map(({ frame }) => frame % 10), [0, 0, 0]);
-    match(warnings.join(), /SLEAP will ask for 1 video .*videos\/arena\.mp4/);
     const { animals, tracks } = await countPredictions(file);
     deepEqual([animals, tracks, readdirSync(join(folder, "new"))], [9, 0, ["r.slp"]]);
     await rejects(
@@ -50,7 +55,7 @@ Deno.test("a review has the doubtful frames as predictions, which cannot be trai
 Deno.test("flagged frames are preferred, and a faulty picture removes none that has animals", () =>
   withFolder(async (folder) => {
     const flagged = row(
-      PREDICTIONS,
+      predictionsIn(folder),
       { kind: "blank", reason: "blank", ranges: [[0, 79]] },
       { kind: "low_scores", reason: "unsure", ranges: [[81, 89]] },
     );
@@ -67,20 +72,29 @@ Deno.test("a review names what it leaves out, and never replaces a file", () =>
     const damaged = join(folder, "damaged.slp");
     await Deno.writeTextFile(damaged, "text");
     await rejects(review(output, 1, row(fixture("flies.slp"))), /no frames to review\. All its/);
-    await rejects(review(output, 0, row(PREDICTIONS)), /1 to 1000 frames/);
-    await rejects(review(join(folder, "r.pkg.slp"), 1, row(PREDICTIONS)), /must name a \.slp/);
-    await rejects(review(damaged, 1, row(PREDICTIONS)), /already exists/);
-    await rejects(review(join(damaged, "r.slp"), 1, row(PREDICTIONS)), /Cannot write/);
+    await rejects(review(output, 0, row(predictionsIn(folder))), /1 to 1000 frames/);
+    await rejects(
+      review(join(folder, "r.pkg.slp"), 1, row(predictionsIn(folder))),
+      /must name a \.slp/,
+    );
+    await rejects(review(damaged, 1, row(predictionsIn(folder))), /already exists/);
+    await rejects(review(join(damaged, "r.slp"), 1, row(predictionsIn(folder))), /Cannot write/);
     const late = async () => {
       await Deno.writeTextFile(output, "mine");
-      return [row(PREDICTIONS)];
+      return [row(predictionsIn(folder))];
     };
     await rejects(reviewJob("job-1", { output }, late, storeOf(output)), /already exists/);
     equal(await Deno.readTextFile(output), "mine");
-    const rows = [row(undefined), row(damaged), row(PREDICTIONS)];
+    const rows = [row(undefined), row(damaged), row(predictionsIn(folder))];
     const { warnings } = await review(join(folder, "other.slp"), 1, ...rows);
     match(warnings.join("\n"), /1 video without predictions.*\n.*damaged\.slp is not a SLEAP/);
-    deepEqual(readdirSync(folder).toSorted(), ["damaged.slp", "other.slp", "r.slp"]);
+    deepEqual(readdirSync(folder).toSorted(), [
+      "damaged.slp",
+      "other.slp",
+      "predictions.slp",
+      "r.slp",
+      "videos",
+    ]);
   }));
 
 /** Writes predictions with identities, a symmetry, a missing point and an empty frame. */
@@ -94,7 +108,7 @@ def animals(frame):
 images = ["/b/1.png", "/b/2.png"]
 listed = {"filename": images[0], "filenames": images}
 videos = [
-    sio.Video("/día 1/a.mp4", open_backend=False),
+    sio.Video(sys.argv[2], open_backend=False),
     sio.Video(images, backend_metadata=listed, open_backend=False),
 ]
 frames = [sio.LabeledFrame(video, at, animals(at) if at else []) for video in videos for at in (0, 1)]
@@ -119,7 +133,9 @@ Deno.test({
   fn: () =>
     withFolder(async (folder) => {
       const predictions = join(folder, "predictions.slp");
-      await sleapPython(WRITE, predictions);
+      const video = join(folder, "día a.mp4");
+      await Deno.copyFile(fixture("flies.mp4"), video);
+      await sleapPython(WRITE, predictions, video);
       const { file } = await review(join(folder, "r.slp"), 9, row(predictions));
       equal(await sleapPython(COMPARE, predictions, file), "4 True");
       const blank = row(predictions, { kind: "blank", reason: "blank", ranges: [[0, 1]] });
@@ -147,7 +163,7 @@ Deno.test({
   ignore: lacks("sleap-io"),
   fn: () =>
     withFolder(async (folder) => {
-      const { file } = await review(join(folder, "r.slp"), 5, row(PREDICTIONS));
+      const { file } = await review(join(folder, "r.slp"), 5, row(predictionsIn(folder)));
       await sleapPython(CORRECT, file);
       equal((await inspectPackage(file, { frames: "anywhere" })).labelledFrames, 2);
       await rejects(requireWholeCorrections([file], false), /in 1 labelled frame: /);
@@ -281,8 +297,7 @@ Deno.test("a review tells an unreadable video or model from an absent one", {
   ignore: Deno.build.os === "windows",
 }, () =>
   withFolder(async (folder) => {
-    const predictions = join(folder, "predictions.slp");
-    await Deno.copyFile(PREDICTIONS, predictions);
+    const predictions = predictionsIn(folder);
     const path = join(folder, "model/best.ckpt");
     const request = {
       submitted_at: "",
@@ -296,11 +311,33 @@ Deno.test("a review tells an unreadable video or model from an absent one", {
     const record = { format: 1, job_id: "job-1", request, worker: { id: "" }, results: [] };
     await Deno.writeTextFile(provenancePathOf(predictions), JSON.stringify(record));
     const absent = await review(join(folder, "absent.slp"), 3, row(predictions));
-    match(absent.warnings.join(), /labels are not on this computer.*1 video not found here/);
+    match(absent.warnings.join(), /labels are not on this computer/);
 
-    for (const name of ["model", "videos"]) await Deno.symlink("unmounted", join(folder, name));
+    await Deno.symlink("unmounted", join(folder, "model"));
     const { frames, warnings } = await review(join(folder, "unknown.slp"), 3, row(predictions));
-    deepEqual([frames.length, warnings.length], [3, 2]);
+    deepEqual([frames.length, warnings.length], [3, 1]);
     match(warnings[0] ?? "", /^Cannot read .*model.* \(a link leads .*may repeat frames/);
-    match(warnings[1] ?? "", /^Cannot read 1 video, such as .*arena\.mp4 \(a link leads /);
+
+    const withoutVideo = () => review(join(folder, "r.slp"), 3, row(predictions));
+    await Deno.remove(join(folder, "videos"), { recursive: true });
+    await rejects(withoutVideo(), /no frames to review.*arena\.mp4 is not here/);
+    await Deno.symlink("unmounted", join(folder, "videos"));
+    await rejects(withoutVideo(), /no frames to review.*arena\.mp4 cannot be read \(a link leads /);
+  }));
+
+Deno.test("a review leaves out a video whose dropped frames it cannot renumber", () =>
+  withFolder(async (folder) => {
+    const even = row(predictionsIn(join(folder, "even")));
+    const uneven = row(predictionsIn(join(folder, "uneven"), "dropped.mp4"));
+    const retracked = { ...uneven, video: "poses.slp" };
+    await rejects(review(join(folder, "r.slp"), 3, retracked), /no frames to review.*`ffmpeg -i /);
+    // An empty segment index, with which seeks cannot be predicted.
+    appendFileSync(join(folder, "uneven/videos/arena.mp4"), "\0\0\0\x08sidx");
+    await rejects(review(join(folder, "r.slp"), 3, uneven), /no frames to review.*`ffmpeg -i /);
+    const { frames, warnings } = await review(join(folder, "r.slp"), 9, uneven, even);
+    deepEqual(
+      new Set(frames.map(({ video }) => video)),
+      new Set([join(folder, "even/videos/arena.mp4")]),
+    );
+    match(warnings.join(), /Left out 1 video\. .*uneven.* lacks some frames/);
   }));

@@ -73,6 +73,18 @@ Deno.test("a review of swaps refuses what it cannot do, and names what it leaves
     match(warnings.join(), /Left out .*damaged\.slp: .*damaged\.slp is damaged/);
   }));
 
+Deno.test("a video with dropped frames gets no copy, because SLEAP would show other pictures", () =>
+  withFolder(async (folder) => {
+    const predictions = join(folder, "a.slp");
+    await Deno.copyFile(fixture("predictions.slp"), predictions);
+    await Deno.mkdir(join(folder, "videos"));
+    await Deno.copyFile(fixture("dropped.mp4"), join(folder, "videos/arena.mp4"));
+    const output = join(folder, "copy.slp");
+    await rejects(review(output, row(predictions, [])), /lacks some frames.*`ffmpeg -i /);
+    await rejects(review(output, { ...row(predictions, []), video: "poses.slp" }), /lacks some/);
+    deepEqual(readdirSync(folder).sort(), ["a.slp", "videos"]);
+  }));
+
 Deno.test("a copy follows a moved video, but not to another recording with its name", () =>
   withFolder(async (folder) => {
     const at = (path: string) => join(folder, path);

@@ -18,6 +18,11 @@ export function countsFrames(input: string, request: PredictionRequest | undefin
   return video !== undefined && filter === undefined && hasModel(request);
 }
 
+/** Returns whether its frames are known to have SLEAP's numbers. Poses that were only tracked may not. */
+export function hasSeekNumbers(input: string, request: PredictionRequest | undefined): boolean {
+  return hasModel(request) && !countsFrames(input, request);
+}
+
 /** Returns false if the request only tracked existing predictions, or is not known. */
 export function hasModel(request: PredictionRequest | undefined): boolean {
   return request?.model_job !== undefined || Boolean(request?.models.files.length);
