@@ -583,9 +583,9 @@ export interface PublicPredictionSummary {
   readonly accuracy?: PublicAccuracy & {
     /** The number of frames that were compared. */
     readonly labelledFrames: number;
-    /** How many of them the model was trained on, which makes the figures too good. Null if unknown. */
+    /** How many of them the model was trained on. It is 0, or there is no accuracy. */
     readonly learntFrames: number | null;
-    /** How many of the others it was validated on. Null if unknown. */
+    /** How many it was validated on, which is also 0. */
     readonly validatedFrames: number | null;
     /** The animals in those frames. Null, like the next four, if the worker did not count them. */
     readonly labelledAnimals: number | null;

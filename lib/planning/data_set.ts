@@ -25,7 +25,7 @@ import { isLabels } from "../sleap/labels/training_package/signature.ts";
 import { transferName } from "../sleap/labels/transfer_name.ts";
 import type { LocalSearch } from "../sleap/labels/videos/local_videos.ts";
 import { trainingSplit } from "./frame_selection.ts";
-import { chooseValidation, type ValidatedModels } from "./validation_choice.ts";
+import { checkTests, chooseValidation, type ValidatedModels } from "./validation_choice.ts";
 
 /** The labels files of a training, as the user gave them. */
 export interface GivenLabels {
@@ -84,13 +84,15 @@ async function divideLabels(
   const { kept, replaced, doubtful } = chooseLabels(frames.slice(0, used.length).flat());
   const isTraining = ({ file }: DataFrame) => file < given.training.length;
   const nameOf = ({ file }: DataFrame) => files[file]?.local ?? "";
-  const tested = testedFrames(frames.slice(used.length).flat(), kept);
+  const tests = frames.slice(used.length).flat();
+  // The user's validation labels are never changed.
+  const tested = testedFrames(tests, kept.filter(isTraining));
   const notes = [
     ...byFiles(replaced).map((repeats) => repeatNote(repeats, nameOf, isTraining)),
     ...byFiles(doubtful).map((repeats) => doubtNote(repeats, nameOf)),
-    ...byFiles(tested).map((repeats) => testNote(repeats, nameOf, isTraining)),
+    ...byFiles(tested).map((repeats) => testNote(repeats, nameOf)),
   ];
-  const testOnly = new Set(tested.map(({ earlier }) => earlier).filter(isTraining));
+  const testOnly = new Set(tested.map(({ earlier }) => earlier));
   const chosen = new Set(kept).difference(testOnly);
   const usedFrames = frames.flat().filter((frame) => chosen.has(frame));
   const choice = chooseValidation(
@@ -98,8 +100,9 @@ async function divideLabels(
       training: usedFrames.filter(isTraining),
       validation: usedFrames.filter((one) => !isTraining(one)),
     },
-    { ...models, split, nameOf },
+    { ...models, split, doubtful, nameOf },
   );
+  const testCheck = checkTests(tests, usedFrames, models);
   const held = new Set(choice.held);
   const remaining = chosen.difference(held);
   const parts = used.map((input, file) => {
@@ -149,8 +152,8 @@ async function divideLabels(
     validation,
     copies: await writeCopies(parts.filter(isLeft), cleanup),
     labelledFrames: usedFrames.filter((frame) => isTraining(frame) && isLabelled(frame)).length,
-    split: choice.info,
-    notes: [...notes, ...choice.notes],
+    split: { ...choice.info, ...testCheck.info },
+    notes: [...notes, ...choice.notes, ...testCheck.notes],
   };
 }
 
@@ -238,18 +241,10 @@ function testedFrames(tests: readonly Frame[], kept: readonly DataFrame[]): Repe
   });
 }
 
-/** The user's validation labels are never changed. */
-function testNote(
-  repeats: Repeats,
-  nameOf: (frame: DataFrame) => string,
-  isTraining: (frame: DataFrame) => boolean,
-): string {
+function testNote(repeats: Repeats, nameOf: (frame: DataFrame) => string): string {
   const [{ earlier, later }] = repeats;
   const frames = `${count(repeats.length, "frame")} of ${nameOf(earlier)}`;
-  return isTraining(earlier)
-    ? `Using ${frames} only for testing, because of the test labels ${nameOf(later)}`
-    : `Warning: the best epoch is chosen on ${frames} that the test labels ${nameOf(later)} have ` +
-      "too, so the test figures will be slightly too good.";
+  return `Using ${frames} only for testing, because of the test labels ${nameOf(later)}`;
 }
 
 function localsOf(inputs: readonly InputFile[]): string {

@@ -41,6 +41,7 @@ export function splitRecordOf(
   const { job_id: runId = "", request } = provenance ?? {};
   return {
     overlap: request?.validation_overlap?.[type ?? ""],
+    testOverlap: request?.test_overlap?.[type ?? ""],
     hasMoved: isJobId(runId) && runNumberOf(runId) > 1,
   };
 }

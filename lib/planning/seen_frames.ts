@@ -50,7 +50,8 @@ export async function countSeenFrames(
   return {
     learnt: inTraining.filter((one) => one === "same").length,
     validated: inValidation.filter((one, at) => one === "same" && inTraining[at] !== "same").length,
-    is_complete: all.every(({ isComplete }) => isComplete) && !inTraining.includes("unknown"),
+    is_complete: all.every(({ isComplete }) => isComplete) &&
+      ![...inTraining, ...inValidation].includes("unknown"),
   };
 }
 

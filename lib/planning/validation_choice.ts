@@ -9,9 +9,22 @@ import type { SplitInfo } from "../results/provenance.ts";
 import { sha256OfText } from "../files/transfer/file_digest.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";
 import { compareModels } from "../sleap/config/training_config.ts";
-import { type Overlap, worstOverlap } from "../sleap/labels/core/validation_overlap.ts";
-import { type DataFrame, holdOut } from "../sleap/labels/data_set/core/label_choice.ts";
-import { learntOverlap, unlearntValidation } from "../sleap/labels/data_set/core/learnt_frames.ts";
+import {
+  type Overlap,
+  testOverlapWarning,
+  worstOverlap,
+} from "../sleap/labels/core/validation_overlap.ts";
+import {
+  type DataFrame,
+  holdOut,
+  type Repeat,
+} from "../sleap/labels/data_set/core/label_choice.ts";
+import {
+  learntOverlap,
+  seenOverlap,
+  unlearntValidation,
+} from "../sleap/labels/data_set/core/learnt_frames.ts";
+import { PictureIndex } from "../sleap/labels/data_set/core/picture_index.ts";
 import { isLabelled, type LabelledFrame } from "../sleap/labels/data_set/labelled_frames.ts";
 import type { ConfigSource } from "./config_option.ts";
 import type { TrainingSplit } from "./frame_selection.ts";
@@ -29,6 +42,8 @@ export interface ValidatedModels {
 
 interface ChoiceContext extends ValidatedModels {
   readonly split: TrainingSplit;
+  /** The pairs of frames that may show one picture, and are both used. */
+  readonly doubtful: readonly Repeat[];
   nameOf(frame: DataFrame): string;
 }
 
@@ -44,7 +59,7 @@ export function chooseValidation(
   frames: Record<"training" | "validation", readonly Frame[]>,
   context: ChoiceContext,
 ): ValidationChoice {
-  const { configs, starts, split, nameOf } = context;
+  const { configs, starts, split, doubtful, nameOf } = context;
   const frame_order = frameOrder(frames.training);
   const training = frames.training.filter(isLabelled);
   const given = frames.validation.filter(isLabelled);
@@ -67,18 +82,55 @@ export function chooseValidation(
       : learntOverlap([...training, ...given], validation, history);
   const overlaps = [...Map.groupBy(starts, ({ modelType }) => modelType)]
     .map(([type, own]) => [type, worstOverlap(own.map(overlapOf))] as const);
+  const validated = new Set<DataFrame>(validation);
+  const mayBeInBoth = doubtful.some(({ earlier, later }) =>
+    validation === undefined || validated.has(earlier) !== validated.has(later)
+  );
+  const doubts = (mayBeInBoth ? configs : []).map(({ modelType }) =>
+    [modelType, "unknown"] as const
+  );
+  const recorded = [...doubts, ...overlaps.filter(([, one]) => !mayBeInBoth || one === "some")];
   return {
     held,
     info: {
       frame_order,
-      ...overlaps.length > 0 && { validation_overlap: Object.fromEntries(overlaps) },
+      ...recorded.length > 0 && { validation_overlap: Object.fromEntries(recorded) },
     },
     notes: [
       ...[...Map.groupBy(held, nameOf)].map(([name, { length }]) =>
         `Validating on ${count(length, "frame")} of ${name}, ${reason}`
       ),
       ...overlaps.flatMap(([type, overlap]) => overlapNotes(type, overlap)),
+      ...mayBeInBoth
+        ? [
+          "Warning: one picture may be both trained and validated on, so there will be no validation figures.",
+        ]
+        : [],
     ],
+  };
+}
+
+/** Returns what to record and say about the test labels of a training that uses the frames `used`. */
+export function checkTests(
+  tests: readonly Frame[],
+  used: readonly Frame[],
+  { configs, starts }: ValidatedModels,
+): { readonly info: SplitInfo; readonly notes: readonly string[] } {
+  if (tests.length === 0) return { info: {}, notes: [] };
+  const index = new PictureIndex(tests);
+  const own = used.flatMap(({ picture }) => index.matches(picture))
+    .map(({ isCertain }): Overlap => isCertain ? "some" : "unknown");
+  const overlaps = configs.map(({ modelType: type }) => {
+    const earlier = starts.filter(({ modelType }) => modelType === type)
+      .map(({ history }) => seenOverlap([...used, ...tests], tests, history));
+    return [type, worstOverlap([...own, ...earlier])] as const;
+  });
+  return {
+    info: { test_overlap: Object.fromEntries(overlaps) },
+    notes: overlaps.flatMap(([type, overlap]) => {
+      const reason = testOverlapWarning(overlap);
+      return reason ? `Warning: the ${type} model will have no test figures. ${reason}` : [];
+    }),
   };
 }
 

@@ -28,7 +28,7 @@ const recordSchema = z.union([
   }),
 ]);
 
-/** A job's warnings, and its accuracy if that was measured. */
+/** A job's warnings, and its accuracy if that was measured on frames that are new to the model. */
 export interface ResultFindings {
   readonly warnings: string[];
   readonly accuracy?: PredictionAccuracy;
@@ -46,18 +46,19 @@ export async function readFindings(results: ResultFiles): Promise<ResultFindings
     };
   }
   const request = await recordedRequest(results);
-  const seen = request?.seen_frames;
-  const known = (frames = 0) => seen?.is_complete || frames > 0 ? frames : null;
+  const file = join(results.folder, path);
+  const withheld = withholdingReason(request?.seen_frames, saved.labelled_frames, file);
+  if (withheld !== undefined) return { warnings: [...warnings, cleanText(withheld)] };
   const accuracy = {
     files: request?.inputs.files.slice(0, 1).map(({ path }) => path) ?? [],
     ...figuresOf(saved, saved.body_parts),
     ...animalFigures(saved.animals),
     labelled_frames: saved.labelled_frames,
-    learnt_frames: known(seen?.learnt),
-    validated_frames: known(seen?.validated),
-    saved_in: join(results.folder, path),
+    learnt_frames: 0,
+    validated_frames: 0,
+    saved_in: file,
   };
-  return { warnings: [...warnings, ...seenWarnings(seen, saved.labelled_frames)], accuracy };
+  return { warnings, accuracy };
 }
 
 /** Returns whether a job has asked for an accuracy of which its results say nothing. */
@@ -79,20 +80,20 @@ async function readRecord(
   }
 }
 
-function seenWarnings(seen: SeenFrames | undefined, total: number): string[] {
+/** Figures on frames that a model has seen are too good, so they are given only if it has seen none. */
+function withholdingReason(
+  seen: SeenFrames | undefined,
+  total: number,
+  file: string,
+): string | undefined {
   const { learnt = 0, validated = 0, is_complete: isComplete = false } = seen ?? {};
-  const some = (frames: number) => `${frames} of the ${count(total, "labelled frame")}`;
-  if (learnt > 0) return [`The model was trained on ${some(learnt)}, so its accuracy is too good.`];
-  if (!isComplete) {
-    return [
-      "The accuracy may be too good, because this computer cannot tell whether the model was " +
-      "trained on these frames.",
-    ];
-  }
-  if (validated === 0) return [];
-  return [
-    `The training chose its best epoch on ${
-      some(validated)
-    }, so the accuracy is slightly too good.`,
-  ];
+  const lead = "No accuracy is given, because";
+  const some = (frames: number) =>
+    `${frames} of the ${count(total, "labelled frame")}. Run \`sleap-rtc track --only user\` on ` +
+    "labels that no training has used.";
+  if (learnt > 0) return `${lead} the model was trained on ${some(learnt)}`;
+  if (validated > 0) return `${lead} the training chose its best epoch on ${some(validated)}`;
+  if (isComplete) return undefined;
+  return `${lead} this computer cannot tell whether the model has seen these frames. Give --model a ` +
+    `folder with its labels_gt files. If you know that it has seen none, read ${file}.`;
 }

@@ -57,7 +57,7 @@ const seenFramesSchema = z.object({
   learnt: z.int(),
   /** Without those that were learnt too. */
   validated: z.int(),
-  /** False if the models may have learnt more of the frames. */
+  /** False if the models may have seen more of the frames. */
   is_complete: z.boolean(),
 });
 /** How many of a prediction's labelled frames its models have seen in their training. */
@@ -79,6 +79,8 @@ export const requestFactsSchema = z.object({
   frame_order: z.string().exactOptional(),
   /** By model type. Absent for a model that starts anew and has validation frames of its own. */
   validation_overlap: z.record(z.string(), overlapSchema).exactOptional(),
+  /** By model type: whether it is trained or validated on frames of its test labels, if it has any. */
+  test_overlap: z.record(z.string(), overlapSchema).exactOptional(),
   /** Set for a prediction on labelled frames. */
   seen_frames: seenFramesSchema.exactOptional(),
   /** The most epochs of each model, if a training has several. */
@@ -103,7 +105,7 @@ export const requestFactsSchema = z.object({
 export type RequestInfo = z.infer<typeof requestFactsSchema>;
 
 /** What the record says about the split of a training's frames. */
-export type SplitInfo = Pick<RequestInfo, "frame_order" | "validation_overlap">;
+export type SplitInfo = Pick<RequestInfo, "frame_order" | "validation_overlap" | "test_overlap">;
 
 const typesSchema = z.array(z.string()).catch([]);
 

@@ -12,7 +12,7 @@ import {
   withoutParts,
 } from "../sleap/labels/core/metrics_overview.ts";
 import type { Accuracy, ModelFigures, ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
-import { overlapWarning } from "../sleap/labels/core/validation_overlap.ts";
+import { overlapWarning, testOverlapWarning } from "../sleap/labels/core/validation_overlap.ts";
 import type { PageMetrics } from "./page/job_model.ts";
 
 /**
@@ -27,6 +27,8 @@ export function pageMetricsOf(rows: readonly ModelMetrics[]): PageMetrics[] {
   if (first === undefined || total === undefined) return [];
   const { test, validation_overlap: overlap } = first;
   const tested = test ? [shown("test labels", test, test.files)] : [];
+  const untested = testOverlapWarning(first.test_overlap ?? "none");
+  if (untested) tested.push({ setName: "test labels", figures: [["Warning", untested]] });
   if (first.validation_set === null) {
     const why = first.missing_reason === "validation_overlap" ? overlapWarning(overlap) : undefined;
     return [{ setName: "", figures: why === undefined ? [] : [["Warning", why]] }, ...tested];

@@ -53,6 +53,10 @@ test("videos of one name are compared by content, or else by their labels", asyn
   const unknown = await scene.train([a, await scene.labels("c.slp", { video, x: 1 })]);
   equal(unknown.job.models?.labelledFrames, 8);
   match(unknown.told, /Warning: 4 frames may be in both a\.slp and c\.slp/);
+  deepEqual(
+    new Set(Object.values(unknown.job.models?.split?.validation_overlap ?? {})),
+    new Set(["unknown"]),
+  );
   const copied = await scene.train([a, await scene.labels("d.slp", { video })]);
   equal(copied.job.models?.labelledFrames, 4);
 });
@@ -81,13 +85,16 @@ test("test frames are not trained on", async (scene) => {
     const text = configOf("centroid").replace("{}", `{ test_file_path: ${file} }`);
     return [await scene.write("config.yaml", text)];
   };
-  const { sent, told } = await scene.train([a], {
+  const { sent, told, job } = await scene.train([a], {
     configs: await testingOn("test.slp"),
     valLabels,
   });
   deepEqual(Object.values(sent), [[0, 1, 2], [4, 5], [3, 4]]);
   match(told, /Using 1 frame of a\.slp only for testing/);
-  match(told, /best epoch is chosen on 1 frame of val\.slp/);
+  match(told, /centroid model will have no test figures. Its test labels have frames/);
+  deepEqual(job.models?.split?.test_overlap, { centroid: "some" });
+  const apart = await scene.train([a], { configs: await testingOn("test.slp") });
+  deepEqual(apart.job.models?.split?.test_overlap, { centroid: "none" });
   const configs = await testingOn("a.slp");
   await rejects(scene.train([a], { configs }), isUsageError(3, /test_file_path to null/));
 });

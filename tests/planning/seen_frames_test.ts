@@ -46,7 +46,7 @@ Deno.test("seen frames: by picture or by pose, in every training that a model co
     deepEqual(await seen("orphan", { video: other, x: 5 }), [0, 0, false]);
   }));
 
-Deno.test("seen frames: an accuracy comes with the warning that it deserves", () =>
+Deno.test("seen frames: an accuracy is given only if the model has seen none of them", () =>
   withFolder(async (folder) => {
     const scene = new Scene(folder);
     const metrics = JSON.parse(
@@ -75,15 +75,15 @@ Deno.test("seen frames: an accuracy comes with the warning that it deserves", ()
     equal(await read({ learnt: 0, validated: 0, is_complete: true }), "0.1875 0 ");
     match(
       await read({ learnt: 2, validated: 1, is_complete: false }),
-      / 2 .*trained on 2 of the 4/,
+      /^undefined .*trained on 2 of the 4/,
     );
     match(
       await read({ learnt: 0, validated: 1, is_complete: true }),
-      / 0 .*best epoch on 1 of the 4/,
+      /^undefined .*best epoch on 1 of the 4/,
     );
-    match(await read(undefined), / null .*cannot tell/);
+    match(await read(undefined), /^undefined .*cannot tell/);
     const unknown = { learnt: 0, validated: 0, is_complete: false };
-    match(await read(unknown), / null .*cannot tell/);
+    match(await read(unknown), /^undefined .*cannot tell/);
     match(
       await read(unknown, { unmeasured: "no poses" }),
       /^undefined .*not measured: no poses\.$/,

@@ -15,7 +15,7 @@ import type {
   ModelMetrics,
   PredictionAccuracy,
 } from "../../sleap/labels/core/metrics_row.ts";
-import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
+import { overlapWarning, testOverlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
 import type { PathStyle } from "../terminal/output_style.ts";
 
 /** An error of a few percent of the animal's size already gives a low mAP. */
@@ -39,9 +39,12 @@ export function metricsLines(all: readonly ModelMetrics[]): string[] {
       ...figureLines(figures).map((line) => `  ${line}`),
       ...missedFilesWarnings(missed).map((warning) => `  Warning: ${warning}`),
     ];
+    const untested = testOverlapWarning(first.test_overlap ?? "none");
     const tested = test
       ? block(`the test labels ${validationText(undefined, test.files)}`, test, test.missed_files)
-      : [];
+      : untested === undefined
+      ? []
+      : [`No test figures for ${name}. ${untested}`];
     if (first.validation_set === null) {
       const { missing_reason: reason = "unknown", validation_overlap: overlap } = first;
       const why = reason === "validation_overlap" ? overlapWarning(overlap) : MISSING[reason];

@@ -16,8 +16,8 @@ class Accuracy:
         frames: The number of frames that the error was measured on.
         labelled_frames: The number of frames that were compared. Only a prediction has this and
             the following attributes.
-        learnt_frames: How many of them the model was trained on, which makes the figures too good.
-        validated_frames: How many of the others it was validated on.
+        learnt_frames: How many of them the model was trained on. It is 0, or there is no accuracy.
+        validated_frames: How many it was validated on, which is also 0.
         saved_in: The file with all of sleap-nn's metrics.
         labelled_animals: The animals in the compared frames.
         predicted_animals: The animals that the model has predicted in them.

@@ -25,7 +25,7 @@ import {
   pooledFigures,
   type SavedMetrics,
 } from "./core/saved_metrics.ts";
-import { overlapOf, type SplitRecord } from "./core/validation_overlap.ts";
+import { overlapOf, type SplitRecord, testOverlapOf } from "./core/validation_overlap.ts";
 import { readResultText, type ResultFiles } from "./result_text.ts";
 
 /** The file in which sleap-nn saves a model's complete configuration. */
@@ -93,9 +93,12 @@ class ModelReader {
     const training = readSavedTraining(config);
     const { skeleton, testFiles: files } = training;
     const model = { model: name, type: type ?? null };
-    const validation_overlap = overlapOf(training, await this.#context.recordOf(name, type));
+    const record = await this.#context.recordOf(name, type);
+    const validation_overlap = overlapOf(training, record);
+    const test_overlap = testOverlapOf(training, record);
     const tests = await this.#sets("test", [...files.keys()]);
-    const test = tests.length > 0 && { test: testFigures(tests, training) };
+    const test = tests.length > 0 &&
+      (test_overlap === "none" ? { test: testFigures(tests, training) } : { test_overlap });
     const sets = (await this.#sets("val", this.#validationNumbers(training))).map((
       set,
     ) => ({ ...set, model: name, validation_file: validationFiles(training)[set.number] ?? null }));

@@ -104,6 +104,10 @@ export const RESULTS = {
         "With several sets, their combined `validation_frames`, errors, `map`, `precision`, `recall` and `identity_accuracy`",
       ],
       test: ["optional object", "The [figures on its test labels](#test-figures)"],
+      test_overlap: [
+        "optional text",
+        "In place of `test`, if it may have seen frames of those labels: `unknown` or `some`",
+      ],
       missing_reason: [
         "optional text",
         "Why it has no metrics: `not_evaluated`, `old_sleap_nn` or `validation_overlap`",
@@ -125,8 +129,11 @@ export const RESULTS = {
       "and in TypeScript `results.predictions[0].accuracy`.",
     keys: {
       labelled_frames: ["number", "The labelled frames"],
-      learnt_frames: ["number or null", "How many of them the model was trained on"],
-      validated_frames: ["number or null", "How many of the others it was validated on"],
+      learnt_frames: [
+        "number or null",
+        "How many of them the model was trained on: 0, or there is no accuracy",
+      ],
+      validated_frames: ["number or null", "How many it was validated on: also 0"],
       labelled_animals: [
         "number or null",
         "The animals in those frames. Null, like the next four, for workers up to 0.6.0.",

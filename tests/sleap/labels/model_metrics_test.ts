@@ -140,6 +140,24 @@ Deno.test("model metrics: test figures cover all test files, and add no row", as
   deepEqual(pageMetricsOf(rows).map(({ setName }) => setName), ["", "test labels"]);
 });
 
+Deno.test("model metrics: test figures are withheld if the model may have seen those frames", async () => {
+  const config = MODEL["m/training_config.yaml"];
+  const files = {
+    ...MODEL,
+    "m/training_config.yaml": config.replace("test_file_path: null", "test_file_path: [a.slp]"),
+    "m/metrics.test.0.json": saved("close-metrics.json"),
+  };
+  for (const testOverlap of ["some", "unknown"] as const) {
+    const { rows, lines } = await read(files, { testOverlap });
+    deepEqual(rows.map(({ test, test_overlap }) => [test, test_overlap]), [[
+      undefined,
+      testOverlap,
+    ]]);
+    match(lines.join(), /No test figures for the single_instance model/);
+    deepEqual(pageMetricsOf(rows).at(-1)?.figures.map(([name]) => name), ["Warning"]);
+  }
+});
+
 /** A model with these settings, whose sets have one distance for each animal, at these frames. */
 function modelWith(settings: string, ...sets: [frame: number, distance: number | null][][]) {
   const files = sets.map((set, at) => {

@@ -45,7 +45,7 @@ export interface AnimalFigures {
 /** The accuracy of a prediction on labelled frames. */
 export interface PredictionAccuracy extends Accuracy, AnimalFigures {
   readonly labelled_frames: number;
-  /** Those of them that the model was trained on, and the others that it was validated on. */
+  /** Both are 0, because a model that has seen any of the frames gets no figures. */
   readonly learnt_frames: number | null;
   readonly validated_frames: number | null;
   /** The file with all of sleap-nn's metrics. */
@@ -75,6 +75,8 @@ export interface ModelMetrics extends ValidationFigures {
   readonly all_sets?: TotalFigures;
   /** The model's figures on all the test labels of its configuration, if it has any. */
   readonly test?: Accuracy;
+  /** Set in place of `test` if the model may have seen frames of those labels. */
+  readonly test_overlap?: Exclude<Overlap, "none">;
   /** Why the model has no metrics, if that is known. Those on learnt frames are withheld. */
   readonly missing_reason?: "not_evaluated" | "old_sleap_nn" | "validation_overlap";
 }

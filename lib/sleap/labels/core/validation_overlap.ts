@@ -1,4 +1,4 @@
-/** Decides whether a model was trained on its validation frames, which makes its figures too good. */
+/** Decides whether a model was trained on the frames that measure it, which makes its figures too good. */
 
 import { z } from "zod";
 import type { SavedTraining } from "../../config/saved_training.ts";
@@ -12,6 +12,8 @@ export type Overlap = z.infer<typeof overlapSchema>;
 export interface SplitRecord {
   /** As it was found at submission. Absent for models from SLEAP and from earlier releases. */
   readonly overlap?: Overlap | undefined;
+  /** The same for its test labels, where a frame that it was validated on counts too. */
+  readonly testOverlap?: Overlap | undefined;
   /** Whether the training moved to another worker. */
   readonly hasMoved?: boolean;
 }
@@ -24,6 +26,24 @@ export function overlapOf(training: SavedTraining, record: SplitRecord): Overlap
     training.validatesOnTraining ? "some" : "none",
     wasSplitAgain(training, record) ? "unknown" : "none",
   ]);
+}
+
+/** Returns whether a model has seen frames of its test labels. Only a record can rule out earlier uses. */
+export function testOverlapOf(training: SavedTraining, { testOverlap }: SplitRecord): Overlap {
+  const { startingWeights, trainingFiles, validationFiles, testFiles } = training;
+  if (testOverlap !== undefined) return testOverlap;
+  const used = [...trainingFiles, ...validationFiles];
+  if (testFiles.some((file) => used.includes(file))) return "some";
+  return startingWeights.length + validationFiles.length > 0 ? "unknown" : "none";
+}
+
+/** Returns why a model's test figures are withheld, or `undefined` if they can be trusted. */
+export function testOverlapWarning(overlap: Overlap): string | undefined {
+  if (overlap === "none") return undefined;
+  return `Its test labels ${
+    overlap === "some" ? "have" : "may have"
+  } frames that it is trained or ` +
+    "validated on, so they cannot measure it. Test on frames that no training has used.";
 }
 
 /** Without a seed, the run after a move draws another split, and only that one is saved. */

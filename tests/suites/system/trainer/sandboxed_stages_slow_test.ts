@@ -101,6 +101,7 @@ Deno.test("e2e: every kind of stage runs in the sandbox, and a model is as accur
     );
     const learnt = await run("track train.slp --only user --model trained --output b");
     match(learnt.warnings.join(), /trained on 24 of the 24 labelled frames/);
+    ok(!("accuracy" in learnt));
 
     // These pictures are not extracted, so the head is found only if the model has learnt their colours.
     await run("track test --model trained --output c");

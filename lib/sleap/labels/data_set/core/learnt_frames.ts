@@ -92,6 +92,22 @@ export function learntOverlap<Frame extends KnownFrame>(
   return !uses.has("doubtful") && (history.isComplete || isVouchedFor) ? "none" : "unknown";
 }
 
+/**
+ * Returns whether a checkpoint was trained or validated on the test frames of a training.
+ *
+ * @param tests Among `frames`.
+ */
+export function seenOverlap<Frame extends KnownFrame>(
+  frames: readonly Frame[],
+  tests: readonly Frame[],
+  history: FrameHistory,
+): Overlap {
+  const all = earlierUses(frames, history);
+  const uses = new Set(tests.map((one) => all.get(one)));
+  if (uses.has("learnt") || uses.has("validated")) return "some";
+  return history.isComplete && !uses.has("doubtful") ? "none" : "unknown";
+}
+
 /** Returns a function that tells whether one of `frames` has the same number and poses. */
 export function matcherOf(frames: readonly KnownFrame[]): (other: KnownFrame) => boolean {
   const keyOf = ({ frame, poses }: KnownFrame) => `${frame} ${poses}`;
