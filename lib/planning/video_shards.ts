@@ -11,7 +11,7 @@ import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
 import { isLabels } from "../sleap/labels/training_package/signature.ts";
 import { FRAMES_CHECKPOINT_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";
-import { SHARD_DESCRIPTION, shardFolders } from "../sleap/runner/shard_files.ts";
+import { SHARD_DESCRIPTION, SHARD_FAILURE, shardFolders } from "../sleap/runner/shard_files.ts";
 import { trackingSchema } from "../sleap/runner/sleap_nn_job.ts";
 import { TRACKING_OPTIONS } from "../sleap/runner/tracking_option.ts";
 import { PREDICTIONS_NAME } from "../sleap/runner/training_field.ts";
@@ -97,7 +97,13 @@ export function shardParts(spec: JobSpec, count: number): JobPart[] {
   );
   const folders = shardFolders(count);
   // A worker of 0.8.0 merges the predictions of such workers. Ours leave only records.
-  const files = [PREDICTIONS_NAME, SHARD_DESCRIPTION, WARNINGS_NAME, FRAMES_CHECKPOINT_NAME];
+  const files = [
+    PREDICTIONS_NAME,
+    SHARD_DESCRIPTION,
+    SHARD_FAILURE,
+    WARNINGS_NAME,
+    FRAMES_CHECKPOINT_NAME,
+  ];
   return [
     ...folders.map((_, shard): JobPart => ({
       role: "shard",

@@ -39,7 +39,7 @@ def halves_the_batch(lab: Lab) -> None:
     with lab.holding(lab.card.number("memory.free") - LEFT_MB):
         job = start_job(lab, "bottomup", lab.video("halved", FRAMES), output, *flags)
         found = job_poses(lab, job, output, FRAMES)
-    retries = [line for line in lab.job_log(job).splitlines() if "Starting again with" in line]
+    retries = [line for line in lab.job_log(job).splitlines() if "Continuing with" in line]
     require(retries and f"size {BATCH_SIZE // 2}." in retries[0], "The batch was not halved")
     report(retries[-1])
     require_animals("The job", found, lab.size.pixels)

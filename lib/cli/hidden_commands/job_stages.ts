@@ -2,7 +2,9 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
+import { optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
+import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { runStages } from "../../worker/trainer/job_stages.ts";
 import { defineCommand } from "../command/command.ts";
@@ -16,13 +18,16 @@ const parser = object({
     "--retry",
     message`Start with half the batch size, because the GPU ran out of memory`,
   ),
+  failedWith: optional(option("--failed-with", integer({ metavar: "CODE" }), {
+    description: message`Continue after the first stage has ended with this exit code`,
+  })),
 });
 
 export const jobStagesCommand = defineCommand({
   examples: ["sleap-rtc job-stages --plan stages.json"],
   exits: ["jobFailed", "terminated"],
   parser,
-  async run(flags, io) {
-    return await runStages(flags.plan, io, { isRetry: flags.isRetry });
+  async run({ plan, isRetry, failedWith }, io) {
+    return await runStages(plan, io, { isRetry, failedWith });
   },
 });

@@ -14,6 +14,8 @@ import { type ProcessIdentity, processIdentitySchema } from "../../os/process_id
 import { type PhaseProgress, phaseProgressSchema } from "../../protocol/job/progress.ts";
 import { readRecordFile, writeRecord } from "./record_file.ts";
 
+const commandSchema = z.object({ executable: z.string(), args: z.array(z.string()) });
+
 /** The command to run. The worker writes it once. */
 export const runPlanSchema = z.object({
   executable: z.string(),
@@ -26,7 +28,9 @@ export const runPlanSchema = z.object({
   /** The sandbox command that wraps the trainer's. */
   sandbox: z.array(z.string()).optional(),
   /** The command that runs next if the first runs out of GPU memory. */
-  takeover: z.object({ executable: z.string(), args: z.array(z.string()) }).optional(),
+  takeover: commandSchema.optional(),
+  /** The command that runs next if the first fails otherwise. Its last argument gets the exit code appended. */
+  recovery: commandSchema.optional(),
   /** When the run was requested, by this machine's clock. */
   started_at_ms: z.number(),
   /** The memory in use on its fullest GPU before it started. Absent if unknown. */
@@ -63,6 +67,8 @@ export type RunMark =
   | "may_move"
   /** Its predictions lack frames. */
   | "partial"
+  /** It has failed or was lost, and its files are named as partial. */
+  | "unfinished"
   | `device_${string}`;
 
 /** What an ended run had left behind when it was last checked. */

@@ -16,7 +16,7 @@ export const stageCodeSchema = z.discriminatedUnion("code", [
   z.object({ code: z.literal("prediction") }),
   /** Work on results that are already saved. */
   z.object({ code: z.literal("results") }),
-  /** The current stage again, with a smaller batch. */
+  /** The current stage again, with a smaller batch or after a crash. */
   z.object({ code: z.literal("retry") }),
 ]);
 export type StageCode = z.infer<typeof stageCodeSchema>;

@@ -120,6 +120,8 @@ export const jobEventSchema = z.discriminatedUnion("type", [
     reason: z.string().max(1_000),
     /** Set if it failed only because `stop` came before it had any result. */
     has_no_result: z.literal(true).exactOptional(),
+    /** Set if its files are a partial result, from which a later prediction can continue. */
+    has_frames: z.literal(true).exactOptional(),
   }).overwrite(codedFailure),
   /** The job was cancelled on request. */
   z.object({

@@ -60,9 +60,10 @@ export function batchSizeArgs({ args }: BatchRetry, size: number): string[] {
   return args.map((arg) => arg.replace(BATCH_SIZE_SLOT, String(size)));
 }
 
-/** Returns the line of a job's output that announces a retry. */
-export function retryNotice(from: number, to: number): string {
-  return `Out of GPU memory at batch size ${from}. Starting again with batch size ${to}.`;
+/** Returns the line of a job's output that announces a retry. One that has records continues from them. */
+export function retryNotice(from: number, to: number, hasRecords = false): string {
+  const next = hasRecords ? "Continuing" : "Starting again";
+  return `Out of GPU memory at batch size ${from}. ${next} with batch size ${to}.`;
 }
 
 /** Returns the warning among the results. Clients of earlier releases parse it. */

@@ -100,9 +100,17 @@ export const PARTIAL_PREFIX = "partial.";
  */
 export const FRAMES_CHECKPOINT_NAME = "sleap-rtc-checkpoint.bin";
 
-/** Returns whether the file is named like the predictions of a stopped job. */
+/** The poses of a job whose tracker has failed. `result.py` has the same name. */
+export const UNTRACKED_NAME = "untracked.slp";
+
+/** Returns whether the file is named like the poses of a job that was stopped or has failed. */
 export function isPartialPredictions(path: string): boolean {
-  return /(?:^|[/\\.])partial\.predictions(?:\.job-[a-z0-9]+)?\.slp$/.test(path);
+  return /(?:^|[/\\.])partial\.(?:predictions|untracked)(?:\.job-[a-z0-9]+)?\.slp$/.test(path);
+}
+
+/** Returns whether the file has the poses that such a job has left. Without tracks, they may be complete. */
+export function isUnfinishedPoses(path: string): boolean {
+  return isPartialPredictions(path) || /(?:^|[/\\.])untracked(?:\.job-[a-z0-9]+)?\.slp$/.test(path);
 }
 
 /** Returns whether the file is a job's {@linkcode FRAMES_CHECKPOINT_NAME}, under the name that it was saved as. */

@@ -87,6 +87,19 @@ export function takeoverCommand(
   return size > 1 ? planCommand(stages, ["--plan", plan, "--retry"], executables) : undefined;
 }
 
+/**
+ * Returns the command that takes over if a prediction that runs directly fails in another way. It
+ * repeats the prediction, or saves its frames. The exit code must be appended to its last argument.
+ */
+export function recoveryCommand(
+  stages: readonly Stage[],
+  plan: string,
+  executables: Executables,
+): RunnerCommand | undefined {
+  const { records } = directStage(stages) ?? {};
+  return records && planCommand(stages, ["--plan", plan, "--failed-with="], executables);
+}
+
 function directStage([first, ...others]: readonly Stage[]): Stage | undefined {
   if (first === undefined || first.retry?.folder !== undefined) return undefined;
   const command = others.length === 0 ? first.command : first.wholeJob;

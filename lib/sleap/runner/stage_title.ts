@@ -56,6 +56,13 @@ export function isNotice(line: StageLine): boolean {
 export const RERUN_NOTICE =
   "This step was killed, probably for lack of memory. It runs again alone.";
 
+/** Returns the line about a prediction that has crashed, and is repeated. `end` is its signal or exit code. */
+export function crashNotice(end: string | number): string {
+  const how = typeof end === "number" ? `crashed with code ${end}` : `was killed by ${end}`;
+  const cause = end === "SIGKILL" ? ", probably for lack of memory" : "";
+  return `The prediction ${how}${cause}. Continuing from its saved frames.`;
+}
+
 /** Returns the line about an optional stage that a request to stop has ended or skipped. */
 export function stoppedNotice(loss: string): string {
   return `${loss}, because the job was stopped.`;

@@ -12,7 +12,7 @@ import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { ownEntries } from "../../files/jobs/own_entries.ts";
 import type { RunFolder, RunMark } from "../../files/jobs/run_folder.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
-import { outlastHiccup } from "../../os/disk/hiccup.ts";
+import { diskErrorMessage, outlastHiccup } from "../../os/disk/hiccup.ts";
 import { acceptsWrites } from "../../os/disk_space.ts";
 import { readMemory } from "../../os/memory.ts";
 import { pause } from "../../os/pause.ts";
@@ -39,7 +39,7 @@ import {
 } from "../../sleap/runner/trainer_choice.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
-import { WORKER_STOPPED } from "../core/jobs/verdict.ts";
+import { failed, WORKER_STOPPED } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import type { Gpu } from "../gpu/gpu.ts";
 import { endsRun, type GpuOutage } from "../gpu/gpu_outage.ts";
@@ -50,6 +50,7 @@ import { SupervisorPool } from "../trainer/supervisor_process.ts";
 import { type WarmJob, WarmSlot } from "../trainer/warm_slot.ts";
 import { BatchSizes, type PlacedTask } from "./batch_sizes.ts";
 import { recordInputVersions } from "./changed_inputs.ts";
+import { keepFrames } from "./failed_prediction.ts";
 import { awaitHandover } from "./gpu_handover.ts";
 import { awaitVacancy } from "./gpu_vacancy.ts";
 import { type JobGpu, uuidsIn } from "./job_gpu.ts";
@@ -481,7 +482,9 @@ export class JobExecutor {
         verdict,
         remark,
       });
-      this.#dispatch({ type: "ended", jobId, verdict: withHolder(reviewed, holder) });
+      const final = await outlastHiccup(() => keepFrames(folder, { spec, executables }, reviewed))
+        .catch((error: unknown) => unkeptVerdict(reviewed, error));
+      this.#dispatch({ type: "ended", jobId, verdict: withHolder(final, holder) });
     });
   }
 
@@ -500,6 +503,15 @@ export class JobExecutor {
 /** Slots are named by GPU, since positions may change when the worker restarts. */
 function warmSlotName(gpu: string, number: number): string {
   return encodeURIComponent(gpu) + (number === 1 ? "" : `+${number}`);
+}
+
+/** A failure keeps its own reason. A merge that cannot tell whether its shards have failed is no success. */
+function unkeptVerdict(verdict: Verdict, error: unknown): Verdict {
+  const problem = `Cannot keep the job's frames: ${diskErrorMessage(error)}`;
+  if (verdict.type === "done") return failed(null, problem);
+  return verdict.type === "failed"
+    ? failed(verdict.exitCode, `${verdict.reason} (${problem})`)
+    : verdict;
 }
 
 /** A user who cancels wants the GPU back, so the verdict says what still holds it. */

@@ -37,9 +37,14 @@ import { EXPORT_REVISION, hasExports } from "../../sleap/runner/prediction_expor
 import { KEEPS_FRAMES_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
 import { isFramesCheckpoint } from "../../sleap/runner/result_files.ts";
-import { GPU_UNNEEDED, type RunnerJob } from "../../sleap/runner/runner.ts";
+import { GPU_UNNEEDED, type KeptFrames, type RunnerJob } from "../../sleap/runner/runner.ts";
 import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner/runner_command.ts";
-import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
+import {
+  recoveryCommand,
+  stagesCommand,
+  stagesOf,
+  takeoverCommand,
+} from "../../sleap/runner/stage_command.ts";
 import { weightDigests } from "../../sleap/runner/warm_command.ts";
 import {
   failed,
@@ -62,8 +67,9 @@ import { markSmallestBatch, reduceBatches } from "./batch_sizes.ts";
 import { type ChangedInputs, changedInputsFault } from "./changed_inputs.ts";
 import { uuidsIn } from "./job_gpu.ts";
 import type { GpuTakeover } from "./kept_models.ts";
+import { isMerge } from "./failed_prediction.ts";
 import { stoppedModels } from "./model_stop.ts";
-import { namePartialResults, takePartialMark } from "./partial_results.ts";
+import { hasRecords, namePartialResults, takePartialMark } from "./partial_results.ts";
 import { addWarning, hasLostNames, rewriteResultPaths } from "./result_paths.ts";
 
 /** Limits on the notice about files omitted from the results: their count and name length. */
@@ -204,9 +210,7 @@ export class JobRun {
   end(how: EndRequest | "quit"): void {
     if (this.#stopRequest !== "cancel") this.#stopRequest = how;
     // A shard, or a run that has checkpoints, must start to give its frames.
-    const frames = how === "stop" &&
-      runnerJobOf(this.#spec).keptFrames?.(this.#options.executables);
-    if (!frames || frames.kept !== "always") this.#aborted.abort();
+    if (how !== "stop" || this.#keptFrames !== "always") this.#aborted.abort();
     this.#forwardStop();
   }
 
@@ -228,6 +232,10 @@ export class JobRun {
     this.#options.handlers.remarked(`The worker ends this run, because ${reason}`);
     this.end("quit");
     this.#abandonTimer = setTimeout(() => this.#process?.leave(), ABANDON_AFTER_MS);
+  }
+
+  get #keptFrames(): KeptFrames["kept"] {
+    return runnerJobOf(this.#spec).keptFrames?.(this.#options.executables).kept ?? "never";
   }
 
   #forwardStop(): void {
@@ -311,8 +319,9 @@ export class JobRun {
       const stagesPath = hasPlan ? folder.writePlan(stages) : "";
       const command = stagesCommand(stages, stagesPath, executables);
       const takeover = takeoverCommand(stages, stagesPath, executables);
-      // The takeover needs the stage's variables, and its own.
-      const { environment } = takeover ?? command;
+      const recovery = recoveryCommand(stages, stagesPath, executables);
+      // These two need the stage's variables, and their own.
+      const { environment } = takeover ?? recovery ?? command;
       const planned = await runPlanOf({ ...command, environment }, folder.path, clock.wallMs());
       const checkpoints = spec.run && {
         [CHECKPOINTS_VARIABLE]: folder.checkpoints,
@@ -338,14 +347,16 @@ export class JobRun {
         },
         ...(takeover &&
           { takeover: { executable: takeover.executable, args: [...takeover.args] } }),
+        ...(recovery &&
+          { recovery: { executable: recovery.executable, args: [...recovery.args] } }),
         ...(usedMb === undefined ? {} : { gpu_memory_used_mb: usedMb }),
         ...(shared?.pid === undefined ? {} : { warm_pid: shared.pid }),
         ...(hasExports(spec) && { export_revision: EXPORT_REVISION }),
       };
       const { python } = executables.programs[spec.runner] ?? {};
       const plan = await pythonPackage.addTo(unpackaged, python, parentJobId(folder.jobId));
-      const programs = [...stages.map(({ command }) => command), ...takeover ? [takeover] : []]
-        .map(({ executable }) => executable);
+      const programs = [...stages.map(({ command }) => command), takeover, recovery]
+        .flatMap((command) => command?.executable ?? []);
       const { inputs } = folder.visibleFiles;
       const outputs = [...folder.visibleFiles.outputs, ...shared ? [shared.folder] : []];
       const confined = await sandbox?.confine(
@@ -353,7 +364,8 @@ export class JobRun {
         { programs, inputs, outputs },
         parentJobId(folder.jobId),
       );
-      return await JobProcess.start(confined ?? plan, this.#processOptions(spec));
+      const options = this.#processOptions(spec);
+      return await JobProcess.start(confined ?? plan, options, this.#stopRequest);
     } catch (cause) {
       if (cause instanceof WorkerUnfit) throw cause;
       throw new Error(`Cannot start the trainer: ${diskErrorMessage(cause)}`, { cause });
@@ -439,17 +451,21 @@ export class JobRun {
   }
 
   #unstartedVerdict(): Verdict {
-    if (this.#stopRequest === "cancel" || this.#stopRequest === "stop") {
-      return { type: "cancelled" };
-    }
-    return WORKER_STOPPED;
+    // A prediction with checkpoints goes on after a stop, so only its worker's end has kept it from starting.
+    const isGivenUp = this.#stopRequest === "stop" && this.#keptFrames !== "always";
+    return this.#stopRequest === "cancel" || isGivenUp ? { type: "cancelled" } : WORKER_STOPPED;
   }
 
   async #judge(end: RunEnd, spec: JobSpec): Promise<Verdict | undefined> {
     // Read from disk, since the request may predate a restart of the worker.
     const request = await this.#folder.run.stopRequest();
+    const isClean = end.type === "exited" && end.exit_code === 0;
+    if (!isClean) await this.#rescueRecords();
     if (request !== "cancel" && await outlastHiccup(() => hasLostNames(this.#folder))) {
       return this.#lost(POWER_CUT);
+    }
+    if (request !== "cancel" && isClean && await this.#hasMark("unfinished")) {
+      return this.#lost("The worker restarted before it could report the run");
     }
     await this.#removeWorkFiles(() => runnerJobOf(spec).workFiles ?? []);
     const isPartial = await outlastHiccup(() => takePartialMark(this.#folder));
@@ -465,7 +481,13 @@ export class JobRun {
       return failed(null, CPU_FALLBACK);
     }
     const isTerminated = end.type === "exited" && await this.#hasMark("terminated");
-    const judged = verdictByEnd(isTerminated ? { ...end, exit_code: TERMINATED } : end, request);
+    const judged = verdictByEnd(
+      isTerminated ? { ...end, exit_code: TERMINATED } : end,
+      request,
+      this.#keptFrames === "never"
+        ? undefined
+        : { hasFrames: await outlastHiccup(() => hasRecords(this.#folder)) },
+    );
     const change = judged.type === "cancelled"
       ? undefined
       : await this.#options.trainerChanges?.check(spec);
@@ -499,7 +521,7 @@ export class JobRun {
         : failed(null, fault.reason);
     }
     if (judged.type !== "finished") return markSmallestBatch(judged, outcomes);
-    // A merge is partial because its shards were stopped.
+    // A merge is partial because its shards were stopped or have failed.
     if (isPartial && request === undefined && !isMerge(spec)) {
       return this.#lost("The prediction was interrupted by SIGINT");
     }
@@ -593,6 +615,13 @@ export class JobRun {
     }
   }
 
+  async #rescueRecords(): Promise<void> {
+    const { warm, handlers } = this.#options;
+    await warm?.rescueRecords(this.#folder).catch((error: unknown) =>
+      handlers.warned(`Cannot keep a failed job's last frames: ${errorMessage(error)}`)
+    );
+  }
+
   async #discardResults(): Promise<void> {
     const { output } = this.#folder;
     for (const name of namesInSync(output)) {
@@ -647,10 +676,6 @@ export class JobRun {
 
 function mayRestart({ run }: JobSpec): boolean {
   return (run?.terms?.runs_max ?? 1) > 1;
-}
-
-function isMerge(spec: JobSpec): boolean {
-  return spec["shards"] !== undefined && spec["shard"] === undefined;
 }
 
 /** Returns the verdict for an error, with its code if it is from reading labels. */

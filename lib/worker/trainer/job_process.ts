@@ -128,13 +128,16 @@ export class JobProcess {
   /**
    * Saves `plan` and starts a supervisor for it.
    *
+   * @param request A request that the trainer must find at its start.
    * @throws {Error} If the folder cannot be written or the supervisor cannot be started.
    */
   static async start(
     plan: RunPlan,
     options: JobProcessOptions,
+    request?: StopRequest,
   ): Promise<JobProcess> {
     await options.folder.create(plan);
+    if (request !== undefined) await options.folder.writeStopRequest(request);
     const environment = jobVariables(
       { inherit: INHERITED_BY_SUPERVISOR, set: {} },
       Deno.env.toObject(),
@@ -213,7 +216,7 @@ export class JobProcess {
         // Read the end before the output: no output is written after the end, so none is missed.
         // Leaving also ends the wait for a supervisor, which then still holds its lock.
         const end = isGone && !isLeft ? await settled(folder) : undefined;
-        // The supervisor starts another process if the first runs out of GPU memory.
+        // The supervisor starts another process if the first fails, and may be repeated.
         if (this.#trainer === undefined || isGone || poll % POLLS_PER_TRAINER_READ === 0) {
           await this.#findTrainer();
         }

@@ -1,7 +1,8 @@
 /**
  * Runs a job's stages in order, in this process's group, from the plan that the worker wrote. After
  * a failure only cleanup stages run. A stage that runs out of GPU memory may first be repeated with
- * half the batch size. A stage without a GPU that is killed runs once more, alone.
+ * half the batch size. A stage without a GPU that is killed runs once more, alone. A prediction that
+ * crashes continues from its records, and one that fails for good saves their frames.
  */
 
 import { writeFileSync } from "node:fs";
@@ -23,13 +24,16 @@ import { GPU_UNNEEDED, type OptionalStage } from "../../sleap/runner/runner.ts";
 import { stageOrderSchema } from "../../sleap/runner/stage_order.ts";
 import {
   CLEANUP_FAILED,
+  crashNotice,
   lossNotice,
   RERUN_NOTICE,
   stoppedNotice,
 } from "../../sleap/runner/stage_title.ts";
-import { TERMINATED } from "../core/jobs/verdict.ts";
+import { isTermination, TERMINATED } from "../core/jobs/verdict.ts";
 import { appendOutcome } from "./outcome_file.ts";
+import { signalOf } from "./planned_process.ts";
 import { relayOutput, retryPreparer, type StageOutput } from "./stage_attempt.ts";
+import { recordedBytes, salvageFrames } from "./stage_records.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
 
 /** The plan, as `JobFolder` writes it. */
@@ -47,6 +51,16 @@ export interface StageOptions {
   readonly stopLimitMs?: number;
   /** Set if the first stage has already run out of GPU memory once. */
   readonly isRetry?: boolean;
+  /** The exit code with which the first stage has already failed once, in another way. */
+  readonly failedWith?: number | undefined;
+}
+
+/** How one attempt at a stage has ended. */
+interface AttemptEnd {
+  readonly code: number;
+  readonly signal: string | null;
+  /** Its error, if a smaller batch could avoid that. */
+  readonly memoryError?: string | undefined;
 }
 
 /** Length of the error that is repeated after the last attempt. Higher: its ending is cut off. */
@@ -59,11 +73,12 @@ const ERROR_LENGTH_MAX = 400;
  */
 const SETTLE_MS = 250;
 
-/** Shells report death by a signal as this value plus the signal's number. */
-const SIGNALLED = 128;
-const SIGNAL_NUMBERS: Readonly<Record<string, number>> = { SIGINT: 2, SIGKILL: 9, SIGTERM: 15 };
 /** The signals that end a whole job. */
 const ENDING_SIGNALS = ["SIGHUP", "SIGINT", "SIGTERM"] as const;
+/** The signals by which a prediction dies through no fault of its job, as in a driver or a decoder. */
+const CRASH_SIGNALS = ["SIGSEGV", "SIGABRT", "SIGBUS", "SIGILL", "SIGFPE", "SIGKILL"] as const;
+/** The same on Windows: an access violation, a failed page read, an illegal instruction, and `abort`. */
+const WINDOWS_CRASHES = [0xC0000005, 0xC0000006, 0xC000001D, 0xC0000409];
 
 /**
  * Runs the stages in the file at `plan`. Returns the exit code of the first required one that
@@ -75,7 +90,7 @@ const ENDING_SIGNALS = ["SIGHUP", "SIGINT", "SIGTERM"] as const;
 export async function runStages(
   plan: string,
   output: StageOutput,
-  { stopLimitMs = STOP_LIMIT_MS, isRetry = false }: StageOptions = {},
+  { stopLimitMs = STOP_LIMIT_MS, isRetry = false, failedWith }: StageOptions = {},
 ): Promise<number> {
   const { out } = output;
   const decoded = decodeJson(await Deno.readTextFile(plan), planSchema);
@@ -85,6 +100,12 @@ export async function runStages(
   /** Set once a stop has ended a prediction that keeps its frames. The later stages then run as usual. */
   let isStopDone = false;
   const isStopping = () => isAskedToStop() && !isStopDone;
+  const beginsStopped = isAskedToStop();
+  const earlier = isRetry
+    ? { code: 1, signal: null, memoryError: "" }
+    : failedWith === undefined
+    ? undefined
+    : { code: failedWith, signal: signalOf(failedWith) };
   const listeners = ENDING_SIGNALS.map((signal) => ({
     signal,
     listener: () => {
@@ -114,17 +135,17 @@ export async function runStages(
       if (index === cpuOnlyFrom && exitCode === 0) out(GPU_UNNEEDED);
       if (stopFiles !== undefined) await writeMark(stopFiles.started);
       if (index > 0 || !isOneStep) out(stage.announcement ?? title);
-      const options = {
+      // A stopped prediction has yet to save its frames. A further attempt predicts no more of them.
+      const isSaving = () => stage.records !== undefined && keepsFrames() && isAskedToStop();
+      const isCutOff = () => isSaving() ? isTerminated : isEnding || isStopping();
+      const { code, signal } = await runStage(stage, output, {
         stopLimitMs,
-        isRetry: isRetry && index === 0,
-        isEnding: () => isEnding || isStopping(),
-      };
-      let { code, signal } = await runStage(stage, output, options);
-      if (signal === "SIGKILL" && stage.is_cpu_only && !options.isEnding()) {
-        out(RERUN_NOTICE);
-        ({ code, signal } = await runStage(stage, output, { ...options, isAlone: true }));
-      }
-      const hasHeardStop = isAskedToStop() && (isEnding || !PLATFORM.deliversSignals);
+        earlier: index === 0 ? earlier : undefined,
+        isCutOff,
+      });
+      if (code !== 0 && !isTermination(code) && !isCutOff()) await salvageFrames(stage, out);
+      const hasHeardStop = isAskedToStop() &&
+        (isEnding || beginsStopped || !PLATFORM.deliversSignals);
       if (keepsFrames() && optional === undefined && code === 0 && hasHeardStop) {
         isEnding = isTerminated;
         isStopDone = true;
@@ -135,7 +156,7 @@ export async function runStages(
         if (code !== 0) out(`${title} ${CLEANUP_FAILED}`);
         continue;
       }
-      exitCode = signal === null ? code : SIGNALLED + (SIGNAL_NUMBERS[signal] ?? 0);
+      exitCode = code;
       // A signal to the whole job, as at a time limit, still ends it, so that it can run again.
       const isSignalled = ENDING_SIGNALS.some((one) => one === signal) || code === TERMINATED;
       const isInterrupted = (isEnding || isSignalled) && !isStopping();
@@ -156,56 +177,95 @@ export async function runStages(
   }
 }
 
-/** Runs a stage until it succeeds, fails for another reason than memory, or has a batch of one. */
+/**
+ * Runs a stage until it succeeds, or a further attempt is pointless. A lack of GPU memory halves the
+ * batch, down to one. A crash is repeated once, and again only if the last attempt has added records.
+ *
+ * @param earlier The end of an attempt that another process has made.
+ * @param isCutOff Returns whether the job is ending, so that no attempt may start.
+ */
 async function runStage(
-  { executable, args, retry, stop_files: stopFiles }: PlannedStage,
+  stage: PlannedStage,
   output: StageOutput,
-  { stopLimitMs, isRetry, isEnding, isAlone }: Required<StageOptions> & {
-    isEnding(): boolean;
-    readonly isAlone?: true;
+  { stopLimitMs, earlier, isCutOff }: {
+    readonly stopLimitMs: number;
+    readonly earlier: AttemptEnd | undefined;
+    readonly isCutOff: () => boolean;
   },
-): Promise<Pick<Deno.CommandStatus, "code" | "signal">> {
+): Promise<AttemptEnd> {
+  const { retry, records } = stage;
   const prepareRetry = retry && retryPreparer(retry);
   let size = retry?.size ?? 1;
-  for (let isRepeated = isRetry;; isRepeated = true) {
-    let smaller: string[] = [];
-    if (retry !== undefined && isRepeated) {
+  let smaller: string[] = [];
+  let isAlone = false;
+  let bytesAtLastCrash = -1;
+  const attempt = () => runAttempt(stage, output, { smaller, isAlone, stopLimitMs });
+  for (let end = earlier ?? await attempt();; end = await attempt()) {
+    const { memoryError } = end;
+    if (memoryError !== undefined && size === 1) {
+      output.err(`${memoryError.slice(0, ERROR_LENGTH_MAX)} (at batch size 1)`);
+      return end;
+    }
+    if (memoryError === undefined && !isCrash(stage, end)) return end;
+    await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+    if (isCutOff()) return end;
+    if (retry !== undefined && memoryError !== undefined) {
       const previous = size;
       size = Math.floor(size / 2);
-      const notice = retryNotice(previous, size);
+      const notice = retryNotice(previous, size, records !== undefined);
       // The supervisor of an earlier release's job reads only the sentence.
       output.err(retry.outcomes === undefined ? notice : announcement(notice, { code: "retry" }));
       await prepareRetry?.(size);
       smaller = batchSizeArgs(retry, size);
-      // A signal that came meanwhile would not reach the next attempt.
-      if (isEnding()) return { code: 1, signal: null };
+    } else {
+      const bytes = await recordedBytes(stage);
+      if (bytes <= bytesAtLastCrash) return end;
+      bytesAtLastCrash = bytes;
+      isAlone ||= end.signal === "SIGKILL";
+      if (records === undefined) output.out(RERUN_NOTICE);
+      else output.err(announcement(crashNotice(end.signal ?? end.code), { code: "retry" }));
     }
-    const streams = retry === undefined ? "inherit" : "piped";
-    const child = new Deno.Command(executable, {
-      args: [...args, ...smaller],
-      env: {
-        ...stopFiles && { [STOP_REQUEST_VARIABLE]: stopFiles.stop },
-        ...isAlone && { [ALONE_VARIABLE]: "1" },
-      },
-      stdin: "null",
-      stdout: streams,
-      stderr: streams,
-    }).spawn();
-    const [memoryError, isStopped] = await Promise.all([
-      retry && relayOutput(child, output),
-      stopFiles && watchModel(child, stopFiles, stopLimitMs),
-    ]);
-    // As with `stop`, the files that a stopped model leaves count, and its exit code does not.
-    if (isStopped) return { code: 0, signal: null };
-    const status = await child.status;
-    if (memoryError === undefined) return status;
-    if (size === 1) {
-      output.err(`${memoryError.slice(0, ERROR_LENGTH_MAX)} (at batch size 1)`);
-      return status;
-    }
-    await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
-    if (isEnding()) return status;
+    // A signal that came meanwhile would not reach the next attempt.
+    if (isCutOff()) return end;
   }
+}
+
+/** Returns whether a stage has died in a way that the same attempt may well survive. */
+function isCrash({ records, is_cpu_only }: PlannedStage, { code, signal }: AttemptEnd): boolean {
+  if (records === undefined) return is_cpu_only === true && signal === "SIGKILL";
+  // The signal of a stop may reach a repeated attempt before that can handle it.
+  if (signal === "SIGINT") return isAskedToStop();
+  return CRASH_SIGNALS.some((one) => one === signal) || WINDOWS_CRASHES.includes(code >>> 0);
+}
+
+async function runAttempt(
+  { executable, args, retry, stop_files: stopFiles }: PlannedStage,
+  output: StageOutput,
+  { smaller, isAlone, stopLimitMs }: {
+    readonly smaller: readonly string[];
+    readonly isAlone: boolean;
+    readonly stopLimitMs: number;
+  },
+): Promise<AttemptEnd> {
+  const streams = retry === undefined ? "inherit" : "piped";
+  const child = new Deno.Command(executable, {
+    args: [...args, ...smaller],
+    env: {
+      ...stopFiles && { [STOP_REQUEST_VARIABLE]: stopFiles.stop },
+      ...isAlone && { [ALONE_VARIABLE]: "1" },
+    },
+    stdin: "null",
+    stdout: streams,
+    stderr: streams,
+  }).spawn();
+  const [memoryError, isStopped] = await Promise.all([
+    retry && relayOutput(child, output),
+    stopFiles && watchModel(child, stopFiles, stopLimitMs),
+  ]);
+  // As with `stop`, the files that a stopped model leaves count, and its exit code does not.
+  if (isStopped) return { code: 0, signal: null };
+  const { code, signal } = await child.status;
+  return { code, signal, memoryError };
 }
 
 /** Reports the loss of an optional stage in the job's log and its warnings file. */

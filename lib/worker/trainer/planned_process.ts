@@ -81,8 +81,8 @@ export class PlannedProcess {
   }
 }
 
-/** Decodes the signal from such an exit code. */
-function signalOf(code: number): string | null {
+/** Decodes the signal from an exit code above {@linkcode SIGNAL_EXIT_BASE}. */
+export function signalOf(code: number): string | null {
   const [name] =
     Object.entries(constants.signals).find(([, number]) => SIGNAL_EXIT_BASE + number === code) ??
       [];

@@ -15,7 +15,7 @@ const argumentsSchema = z.tuple([
   z.enum(["trainer-supervisor", "job-stages"]),
   z.enum(["--run", "--plan"]),
   z.string().min(1),
-  z.enum(["--more", "--retry"]).optional(),
+  z.string().regex(/^--(more|retry|failed-with=-?\d+)$/).optional(),
 ]);
 
 if (import.meta.main) {
@@ -24,7 +24,9 @@ if (import.meta.main) {
     await runTrainerSupervisor(new RunFolder(path), flag === "--more");
   } else {
     const output = { out: lineWriter(Deno.stdout), err: lineWriter(Deno.stderr) };
-    const code = await runStages(path, output, { isRetry: flag === "--retry" }).catch(
+    const [, failure] = flag?.split("=") ?? [];
+    const failedWith = failure === undefined ? undefined : Number(failure);
+    const code = await runStages(path, output, { isRetry: flag === "--retry", failedWith }).catch(
       (error: unknown) => {
         // The last line becomes the reason of the job's failure, so it must not be a stack frame.
         output.err(errorMessage(error));

@@ -25,7 +25,7 @@ import { identifyProcess } from "../../os/process_identity.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { KEEPS_FRAMES_VARIABLE, STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
-import { verdictByEnd } from "../core/jobs/verdict.ts";
+import { isTermination, verdictByEnd } from "../core/jobs/verdict.ts";
 import { OutputRateLimiter } from "../core/output/output_rate_limiter.ts";
 import { Abandonment } from "./abandonment.ts";
 import { JournalWriter } from "./journal_writer.ts";
@@ -119,8 +119,12 @@ export async function superviseTrainer(
     );
   }
   let end = await run(plan, folder, { asked, stopLimitMs });
-  if (plan.takeover !== undefined && ranOutOfMemory(end) && !await folder.stopRequest()) {
-    end = await run({ ...plan, ...plan.takeover }, folder, { asked, stopLimitMs });
+  const next = successorOf(plan, end, await folder.stopRequest());
+  if (next !== undefined) {
+    const last = await run({ ...plan, ...next }, folder, { asked, stopLimitMs });
+    // A successor that only saves the frames has no error of its own.
+    const isSilent = last.type === "exited" && last.complaint === "" && !ranOutOfMemory(end);
+    end = isSilent && end.type === "exited" ? { ...last, complaint: end.complaint } : last;
   }
   await folder.writeEnd(await flushResults(plan, end, await folder.stopRequest()));
 }
@@ -146,10 +150,34 @@ async function flushResults(
   }
 }
 
-/** A process that survives keeps its GPU memory, and must stay on record as the trainer. */
+/** Returns the command that continues after the first has failed, if there is one. */
+function successorOf(
+  plan: RunPlan,
+  end: RunEnd,
+  request: StopRequest | undefined,
+): RunPlan["takeover"] {
+  if (end.type !== "exited" || end.exit_code === 0 || isTermination(end.exit_code)) {
+    return undefined;
+  }
+  // A process that survives keeps its GPU memory, and must stay on record as the trainer.
+  if (!end.is_group_gone || isEndedBy(request, plan)) return undefined;
+  const { takeover, recovery } = plan;
+  if (takeover !== undefined && ranOutOfMemory(end)) return takeover;
+  return recovery &&
+    { ...recovery, args: recovery.args.with(-1, `${recovery.args.at(-1)}${end.exit_code}`) };
+}
+
 function ranOutOfMemory(end: RunEnd): boolean {
-  return end.type === "exited" && end.exit_code !== 0 && end.is_group_gone &&
-    isOutOfGpuMemory(end.complaint);
+  return end.type === "exited" && isOutOfGpuMemory(end.complaint);
+}
+
+/** A prediction that was asked to stop still has its frames to save, so that request explains no failure. */
+function isEndedBy(request: StopRequest | undefined, plan: RunPlan): boolean {
+  return request !== undefined && !(request === "stop" && keepsFrames(plan));
+}
+
+function keepsFrames({ environment }: RunPlan): boolean {
+  return KEEPS_FRAMES_VARIABLE in environment;
 }
 
 async function run(
@@ -161,7 +189,10 @@ async function run(
   using orphans = plan.sandbox === undefined ? undefined : new OrphanReaper();
   let trainer: SupervisedTrainer;
   try {
-    trainer = await outlastHiccup(() => new SupervisedTrainer(plan, folder, stopLimitMs));
+    // A prediction finds such a request by itself. A signal could only reach the stages after it.
+    const isStopped = keepsFrames(plan) && await folder.stopRequest() === "stop";
+    const options = { stopLimitMs, isStopped };
+    trainer = await outlastHiccup(() => new SupervisedTrainer(plan, folder, options));
   } catch (error) {
     const reason = `Cannot start the trainer: ${await explainStartError(plan.executable, error)}`;
     return { type: "broken", reason };
@@ -179,6 +210,7 @@ async function run(
 
 /** A running trainer, in a process group of its own. */
 class SupervisedTrainer {
+  readonly #plan: RunPlan;
   readonly #folder: RunFolder;
   readonly #stopLimitMs: number;
   readonly #process: PlannedProcess;
@@ -188,7 +220,6 @@ class SupervisedTrainer {
   readonly #lastError = new FailureLine();
   readonly #progress: ProgressFile;
   readonly #abandonment: Abandonment;
-  readonly #keepsFrames: boolean;
   #applied: StopRequest | undefined;
   #killTimer: ReturnType<typeof setTimeout> | undefined;
   #isOver = false;
@@ -196,12 +227,17 @@ class SupervisedTrainer {
   #written: Promise<void> = Promise.resolve();
 
   /** @throws {Error} If the program is missing or not executable. */
-  constructor(plan: RunPlan, folder: RunFolder, stopLimitMs: number) {
+  constructor(
+    plan: RunPlan,
+    folder: RunFolder,
+    { stopLimitMs, isStopped }: { readonly stopLimitMs: number; readonly isStopped: boolean },
+  ) {
+    this.#plan = plan;
+    this.#applied = isStopped ? "stop" : undefined;
     this.#folder = folder;
     this.#stopLimitMs = stopLimitMs;
     this.#progress = new ProgressFile(folder);
     this.#abandonment = new Abandonment(folder, plan.unfollowed_limit_ms);
-    this.#keepsFrames = KEEPS_FRAMES_VARIABLE in plan.environment;
     this.#journal = new JournalWriter(folder.output);
     try {
       this.#process = new PlannedProcess(plan, {
@@ -241,7 +277,7 @@ class SupervisedTrainer {
       clearTimeout(this.#killTimer);
     }
     await this.#endStrays(reading);
-    if (status.code !== 0 && await this.#folder.stopRequest() === undefined) {
+    if (status.code !== 0 && !isEndedBy(await this.#folder.stopRequest(), this.#plan)) {
       await pause(SIGNAL_WAIT_MS, asked);
       // The signal that reached us reached the trainer too, so it did not fail by itself.
       if (asked.aborted) await this.#folder.writeStopRequest("quit");
@@ -277,7 +313,8 @@ class SupervisedTrainer {
   async #stopRequest(asked: AbortSignal): Promise<StopRequest | undefined> {
     const request = await this.#folder.stopRequest();
     if (request === "cancel" || request === "quit") return request;
-    const isShutDown = request === undefined && asked.aborted && !await this.#folder.isFollowed();
+    const isShutDown = !isEndedBy(request, this.#plan) && asked.aborted &&
+      !await this.#folder.isFollowed();
     if (!isShutDown && !await this.#abandonment.isOver()) return request;
     await this.#folder.writeStopRequest("quit");
     return "quit";
@@ -288,13 +325,13 @@ class SupervisedTrainer {
       this.#isOver || this.#applied === request ||
       (this.#applied !== undefined && this.#applied !== "stop")
     ) return;
-    if (request === "stop" && this.#keepsFrames && !this.#progress.isPastLoading) return;
+    if (request === "stop" && keepsFrames(this.#plan) && !this.#progress.isPastLoading) return;
     this.#applied = request;
     if (request !== "stop") return this.#terminate();
     // Where signals cannot be caught, only trainers that poll the request file stop gracefully.
     if (PLATFORM.deliversSignals) this.#signal("SIGINT");
     // Tracking and exporting the frames so far may take hours.
-    if (this.#keepsFrames) return;
+    if (keepsFrames(this.#plan)) return;
     this.#killTimer = setTimeout(() => this.#terminate(), this.#stopLimitMs);
   }
 

@@ -17,11 +17,13 @@ import { RunFolder, type RunPlan } from "../../files/jobs/run_folder.ts";
 import { setCloseOnExec } from "../../os/close_on_exec.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
-import { removeTree } from "../../os/folder_content.ts";
+import { infoIfPresent, namesIn, removeTree } from "../../os/folder_content.ts";
 import { linkFolder, tryHardLink, trySymlink } from "../../os/platform/links.ts";
 import { groupMembers, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
+import { renamePath } from "../../os/platform/renaming.ts";
 import { identifyProcess, isSafeToSignal } from "../../os/process_identity.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
+import { isFramesCheckpoint } from "../../sleap/runner/result_files.ts";
 import { IMPORTED, LISTENING, MODEL_UNLOADED } from "../../sleap/runner/warm_command.ts";
 import { SIGNAL_EXIT_BASE } from "./planned_process.ts";
 import { TrainerOutput } from "./trainer_output.ts";
@@ -77,6 +79,25 @@ export class WarmFolder {
   async hide(runId: string): Promise<void> {
     await removeTree(join(this.view, runId));
     await removeTree(this.#transitOf(runId));
+  }
+
+  /**
+   * Moves a failed task's records to its output, if they have not all arrived there. Its client may have
+   * been killed, or have found no space for a copy.
+   */
+  async rescueRecords(runId: string, output: string): Promise<void> {
+    // The job could still replace a folder with a link while that is shared.
+    const taken = join(this.path, `taken-${runId}`);
+    if (await infoIfPresent(this.#transitOf(runId)) === undefined) return;
+    await renamePath(this.#transitOf(runId), taken);
+    const names = (await Deno.lstat(taken)).isDirectory ? await namesIn(taken) : [];
+    for (const name of names.filter(isFramesCheckpoint)) {
+      const { isFile, size } = await Deno.lstat(join(taken, name));
+      const copied = await infoIfPresent(join(output, name));
+      const isLonger = isFile && size > (copied?.size ?? 0);
+      if (isLonger) await renamePath(join(taken, name), join(output, name));
+    }
+    await removeTree(taken);
   }
 
   /** Directly in the shared folder, because a job could replace a folder between them with a link. */

@@ -217,6 +217,11 @@ export class WarmSlot {
     });
   }
 
+  /** Saves the records that a failed run has left in transit. Call it before `release`, which removes those. */
+  rescueRecords({ jobId, output }: TaskFiles): Promise<void> {
+    return this.#enqueue(() => this.#folder.rescueRecords(jobId, output));
+  }
+
   /** The run has ended. Only a success keeps its process: a failure may have damaged it. */
   release(runId: string, hasSucceeded: boolean): Promise<void> {
     this.#runs.delete(runId);

@@ -100,7 +100,7 @@ fullSizeTest({ name: "strict CUDA: a worker in its sandbox", ...options }, async
 
   await test.step("runs out of memory only once in a batch", async () => {
     const { log, predictions } = await track("64");
-    equal(log.match(/Starting again with batch size 32/g)?.length, 1, log);
+    equal(log.match(/Continuing with batch size 32/g)?.length, 1, log);
     deepEqual(predictions, fitting.predictions);
   });
 });

@@ -3,11 +3,8 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
-import { systemClock } from "../../../lib/os/clock.ts";
 import { within } from "../../../lib/os/deadline.ts";
-import { selfCommand } from "../../../lib/os/self_command.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { ForeignLabels, ReaderCrashed } from "../../../lib/sleap/labels/foreign_labels.ts";
 import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
@@ -15,52 +12,13 @@ import { CPU_FALLBACK } from "../../../lib/sleap/runner/job_device.ts";
 import { EXPORT_REVISION } from "../../../lib/sleap/runner/prediction_export.ts";
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
 import { isTrainerInUse } from "../../../lib/worker/install/trainer_store.ts";
-import { ABANDON_AFTER_MS, JobRun, type RunOrigin } from "../../../lib/worker/jobs/job_run.ts";
-import { PythonPackage } from "../../../lib/worker/trainer/python_package.ts";
+import { ABANDON_AFTER_MS, type JobRun } from "../../../lib/worker/jobs/job_run.ts";
 import { until, withFolder } from "../../support/condition.ts";
 import { holdTimers } from "../../support/held_timers.ts";
 import { HANG_MS } from "../../suites/system/harness/condition.ts";
 import { jobOf, SPEC } from "./job_service_lab.ts";
+import { startRun, TRACKING } from "./run_scene.ts";
 
-function startRun(
-  job: JobFolder,
-  spec: JobSpec,
-  { labels, trainer, prepare, gpuUuids = [] }:
-    & { labels: ForeignLabels; trainer: string; gpuUuids?: string[] }
-    & Pick<Extract<RunOrigin, { type: "new" }>, "prepare">,
-): JobRun {
-  const silent = () => {};
-  return new JobRun(job, spec, {
-    labels,
-    executables: { programs: { "sleap-nn": { path: trainer } }, self: selfCommand(), gpuUuids },
-    pythonPackage: new PythonPackage({ folder: job.path, log: SILENT_LOG }),
-    clock: systemClock,
-    handlers: {
-      progressed: () => {},
-      started: silent,
-      printed: silent,
-      remarked: silent,
-      epoch: silent,
-      warned: silent,
-      gpuUnneeded: silent,
-      askedForMemory: silent,
-    },
-    from: {
-      type: "new",
-      prepare,
-      checkGpus: () => Promise.resolve(undefined),
-      takeGpus: () => Promise.resolve({ type: "free", usedMb: undefined }),
-    },
-  });
-}
-
-const TRACKING: JobSpec = {
-  kind: "track",
-  runner: "sleap-nn",
-  package: "fly.mp4",
-  run_name: "fly",
-  models: ["models/0"],
-};
 const STOPPED: Verdict = { type: "lost", reason: "The worker was stopped" };
 const ends: [string, (run: JobRun) => void, Verdict][] = [
   ["cancelled", (run) => run.end("cancel"), { type: "cancelled" }],

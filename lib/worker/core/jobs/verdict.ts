@@ -24,6 +24,11 @@ const TERMINATIONS: ReadonlyMap<number, string> = new Map([
   [0xC000026B, "Windows"],
 ]);
 
+/** Returns whether an exit code says that the system has told the program to end. */
+export function isTermination(exitCode: number): boolean {
+  return TERMINATIONS.has(exitCode >>> 0);
+}
+
 /** The verdict of a run that ends because its worker or its machine shuts down. */
 export const WORKER_STOPPED: Verdict = { type: "lost", reason: "The worker was stopped" };
 
@@ -54,15 +59,18 @@ export function failed(exitCode: number | null, reason: string): Verdict & { typ
 }
 
 /**
- * Returns the verdict, or `Finished` if it depends on the results. The exit code of a trainer that
+ * Returns the verdict, or `Finished` if it depends on the results. The exit code of a training that
  * was asked to stop is ignored. A shutdown may reach the trainer before its supervisor, so the trainer's
  * own exit is enough to show one.
  *
  * @param request How the job was asked to end early; `quit` if the worker shut down.
+ * @param prediction Set if a stop lets it save its frames, which may take hours. A shutdown or a failure
+ *   meanwhile counts as it would without the stop.
  */
 export function verdictByEnd(
   end: TrainerEnd,
   request: EndRequest | "quit" | undefined,
+  prediction?: { readonly hasFrames: boolean },
 ): Verdict | Finished {
   if (request === "cancel") return { type: "cancelled" };
   if (request === "quit") return WORKER_STOPPED;
@@ -74,8 +82,11 @@ export function verdictByEnd(
     case "exited": {
       const { exit_code: exitCode, signal, complaint } = end;
       const isStoppedEarly = request === "stop";
-      if (exitCode === 0 || isStoppedEarly) return { type: "finished", exitCode, isStoppedEarly };
       const cause = TERMINATIONS.get(exitCode >>> 0);
+      const isCutShort = prediction !== undefined && (prediction.hasFrames || cause !== undefined);
+      if (exitCode === 0 || (isStoppedEarly && !isCutShort)) {
+        return { type: "finished", exitCode, isStoppedEarly };
+      }
       if (cause !== undefined) return { type: "lost", reason: `The trainer was ended by ${cause}` };
       const ended = signal === null ? `exited with code ${exitCode}` : `was killed by ${signal}`;
       const last = complaint === "" ? "" : `. Last error: ${complaint}`;

@@ -280,14 +280,15 @@ export class JobSlot {
     if (this.#state.name !== "running") return;
     const duration_ms = Math.max(0, msBetween(this.#state.startedAt, now));
     // An eviction may kill the trainer before the worker, in any way. That is not the job's fault.
-    const isEvicted = verdict.type === "failed" && this.#closed &&
-      this.#state.spec.run !== undefined && this.#state.ending === undefined;
+    const { spec, ending } = this.#state;
+    const isEvicted = verdict.type === "failed" && this.#closed && spec.run !== undefined &&
+      (ending === undefined || (ending === "stop" && verdict.hasFrames === true));
     const reason = isEvicted
       ? verdict.reason
       : verdict.type === "cancelled"
       ? this.#state.lostFor
       : undefined;
-    const trainer = this.#state.spec.run?.chosen_trainer;
+    const trainer = spec.run?.chosen_trainer;
     const fields = verdictFields(
       reason === undefined ? verdict : { type: "lost", reason },
       trainer,

@@ -41,6 +41,8 @@ export type Verdict =
     readonly isKilled?: true;
     /** Set if `stop` came before it had any result. */
     readonly hasNoResult?: true;
+    /** Set if its files are a partial result, from which a later prediction can continue. */
+    readonly hasFrames?: true;
     /** Set if its batch size had been reduced to 1. */
     readonly isAtSmallestBatch?: true;
   }

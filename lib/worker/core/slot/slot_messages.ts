@@ -70,12 +70,13 @@ export function verdictFields(verdict: Verdict, version?: string): Unstamped<End
       return { type: "job_lost", reason, ...(suspect && { suspect }) } as const;
     }
     case "failed": {
-      const { exitCode: exit_code, reason, hasNoResult } = verdict;
+      const { exitCode: exit_code, reason, hasNoResult, hasFrames } = verdict;
       return {
         type: "job_failed",
         exit_code,
         reason,
         ...(hasNoResult && { has_no_result: true }),
+        ...(hasFrames && { has_frames: true }),
       } as const;
     }
     default:
