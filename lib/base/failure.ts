@@ -67,14 +67,24 @@ export class StopRefusal extends Failure {
   }
 }
 
+/** The next step after a prediction that was stopped or has failed. */
+export const RESUME_ADVICE = "To complete the results, repeat the `track` command with --resume.";
+
 /** A job that its worker has reported as failed. */
 export class TrainerFailure extends Failure {
   /** The trainer's exit code, or null if it never ran or was killed by a signal. */
   readonly exitCode: number | null;
+  /** Set if the job has left a partial result, from which `track --resume` can continue. */
+  readonly hasFrames: boolean;
 
-  constructor(message: string, exitCode: number | null, options?: FailureOptions) {
+  constructor(
+    message: string,
+    exitCode: number | null,
+    options?: FailureOptions & { readonly hasFrames?: boolean | undefined },
+  ) {
     super("job_failed", message, options);
     this.exitCode = exitCode;
+    this.hasFrames = options?.hasFrames === true;
   }
 }
 

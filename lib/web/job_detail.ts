@@ -1,10 +1,10 @@
 /** Decides what a job's page shows and which actions it offers. */
 
+import { RESUME_ADVICE } from "../base/failure.ts";
 import { dirname, relative } from "node:path";
 import { z } from "zod";
 import { isPoseFile } from "../client/study/core/file_names.ts";
 import { missingText } from "../client/view/job_models.ts";
-import { RESUME_ADVICE } from "../client/view/partial_results.ts";
 import { stateLabel } from "../client/view/state_label.ts";
 import { isActive, type JobView, type TaskView } from "../client/view/task_view.ts";
 import { isJobId, type JobId } from "../base/id.ts";

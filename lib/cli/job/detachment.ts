@@ -1,6 +1,6 @@
 /** Tracks a job's state, so that a command that exits before the job can print the next steps. */
 
-import { Failure } from "../../base/failure.ts";
+import { Failure, TrainerFailure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
@@ -114,6 +114,8 @@ function printLeftQueue(jobId: JobId, isJson: boolean, io: Writers): void {
 function printFailed(jobId: JobId, error: unknown, isJson: boolean, io: Writers): void {
   if (isJson) io.out(jsonText({ event: "failed", job_id: jobId }));
   if (error instanceof Failure && error.hasNoResult) return;
+  // Such an error already says where its files are.
+  if (error instanceof TrainerFailure && error.hasFrames) return;
   io.err(`To download any files that the job wrote: sleap-rtc results ${jobOfRunId(jobId)}`);
 }
 

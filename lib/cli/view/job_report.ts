@@ -1,7 +1,8 @@
 /** Formats a successful job's summary as text or JSON. */
 
+import { RESUME_ADVICE } from "../../base/failure.ts";
 import type { MissingModels } from "../../client/view/job_models.ts";
-import { partialPredictionsIn, RESUME_ADVICE } from "../../client/view/partial_results.ts";
+import { partialPredictionsIn } from "../../client/view/partial_results.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { count, formatLoss } from "../../text/amount.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";

@@ -1,8 +1,8 @@
 /** Renders the explanation of a job as sentences or as JSON. */
 
+import { RESUME_ADVICE } from "../../base/failure.ts";
 import type { Explanation, TaskFailure, WhyAnswer } from "../../client/tasks/job_explanation.ts";
 import { missingText } from "../../client/view/job_models.ts";
-import { RESUME_ADVICE } from "../../client/view/partial_results.ts";
 import { phaseJson, phaseText } from "../../client/view/phase_text.ts";
 import { stateLabel } from "../../client/view/state_label.ts";
 import { countsText, isActive, type JobView, type TaskView } from "../../client/view/task_view.ts";

@@ -1,6 +1,6 @@
 /** Stops or cancels a job that is running, queued or moving between workers, and waits for the outcome. */
 
-import { Failure, isWorkerLoss, stillQueued, StopRefusal } from "../../base/failure.ts";
+import { Failure, isWorkerLoss, LostRun, stillQueued, StopRefusal } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { JobState } from "../../remote/core/job_state.ts";
 import { driveJob } from "../../remote/run/job_driver.ts";
@@ -158,7 +158,9 @@ async function endParts(
   const end = (task: Task) => endTask(task, how, context, { ...options, name: id });
   const [subject] = [...running, ...open, ...tasks.toReversed()];
   if (subject === undefined) throw new Error(`${id} has no tasks`);
-  if (how === "stop" && open.some(isShard) && tasks.some(({ record }) => record.runs.length > 0)) {
+  const awaitsMerge = tasks.some(isShard) && open.length > 0 && running.length === 0;
+  const hasBegun = tasks.some(({ record }) => record.runs.length > 0);
+  if (how === "stop" && (open.some(isShard) || awaitsMerge) && hasBegun) {
     return await stopShards(id, tasks, context, operationSignal(context, options));
   }
   if (open.length === 0 || (how === "stop" && running.length === 0)) return await end(subject);
@@ -176,7 +178,7 @@ async function endParts(
   return result;
 }
 
-/** Each shard ends after its first frames, also one that has yet to start. The merge then runs as usual. */
+/** Shards that have yet to start predict nothing, and neither does the merge, which joins the frames so far. */
 async function stopShards(
   id: JobId,
   tasks: readonly Task[],
@@ -197,15 +199,18 @@ async function stopShards(
     requireKeptFrames(id, peer_id, keeper);
   }
   // A refusal must leave no request behind. Keepers stop the shards that are queued or out of reach.
+  const record = () => keeper.recordAll(taskIds([...shards, merge]), { request: "stop" });
   const answers = await Promise.allSettled(
     shards.flatMap((task) =>
-      sourcesOf(task, keeper).map((source) => endRun(task.info.id, source, "stop", context, signal))
+      sourcesOf(task, keeper).map((source) =>
+        endRun(task.info.id, source, "stop", context, { signal, accepted: record })
+      )
     ),
   );
   for (const { reason } of answers.filter((answer) => answer.status === "rejected")) {
     if (!(reason instanceof Failure) || reason instanceof StopRefusal) throw reason;
   }
-  keeper.recordAll(taskIds(shards), { request: "stop" });
+  record();
   return await awaitStop(merge, { name: id, parts: shards }, context, signal);
 }
 
@@ -273,15 +278,17 @@ async function endTask(
   // A pool serves the runs of its workers, but cannot end them.
   const source = sourcesOf(task, keeper).find(({ run, worker }) => isOver || worker === run.worker);
   const isResumed = how === "stop" && trains && (source?.run.number ?? 2) > 1;
-  if (how === "stop" && predicts && source && !isOver) {
-    requireKeptFrames(id, source.worker, keeper);
-  }
+  const savesFrames = how === "stop" && predicts && !isOver;
+  if (savesFrames && source) requireKeptFrames(id, source.worker, keeper);
   if (source !== undefined && (isOver || !isResumed)) {
     try {
-      return await endRun(id, source, how, context, signal);
+      // Tracking the frames so far may take hours. If the run is lost meanwhile, the next must stop too.
+      const accepted = () => savesFrames && keeper.record(id, { request: "stop" });
+      return await endRun(id, source, how, context, { signal, accepted });
     } catch (error) {
       // The room lists a dead worker for a while.
-      if (!isWorkerLoss(error) || isOver) throw error;
+      const mayGoOn = isWorkerLoss(error) || (savesFrames && error instanceof LostRun);
+      if (!mayGoOn || isOver) throw error;
     }
   }
   if (isOver) {
@@ -305,18 +312,19 @@ async function endTask(
   return await awaitStop(task, { name }, context, signal);
 }
 
+/** @param accepted Called once the worker has taken the request, which may be long before the run ends. */
 async function endRun(
   id: JobId,
   { run, worker }: RunSource,
   how: EndRequest,
   { keeper, store }: JobContext,
-  signal: AbortSignal,
+  { signal, accepted }: { readonly signal: AbortSignal; readonly accepted: () => void },
 ): Promise<EndedTask> {
   const jobId = keeper.store.runId(id, run);
   const state = new JobState();
   try {
     const end = await keeper.sessions.withSession(signal, ({ options, ...reach }) => {
-      const job = { jobId, aim: { type: "end", how }, state } as const;
+      const job = { jobId, aim: { type: "end", how }, state, settled: accepted } as const;
       return driveJob(worker, { ...reach, options: { ...options, watch() {} }, ...job });
     });
     if (end.type !== "rejected") {

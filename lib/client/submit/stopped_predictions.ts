@@ -1,11 +1,12 @@
-/** Lets `track --resume` complete the partial results of a stopped prediction. */
+/** Lets `track --resume` complete the partial results of a prediction that was stopped or has failed. */
 
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, parse } from "node:path";
+import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { NoteListener } from "../../base/note.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { wasStopped } from "../../keeper/core/job_summary.ts";
-import { fetchedRun, type Task } from "../../keeper/core/task_record.ts";
+import { fetchedRun, type Task, taskState } from "../../keeper/core/task_record.ts";
 import { hasFilesAt, requireEmpty } from "../../results/safe_move.ts";
 import { type JobRequest, type OriginalJob, packagePlace } from "../../remote/run/job_request.ts";
 import { type Provenance, readProvenance } from "../../results/provenance.ts";
@@ -16,9 +17,10 @@ import { STOPPED_FRAMES_PATH } from "../../protocol/job/checkpoint.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import {
   isFramesCheckpoint,
-  isPartialPredictions,
+  isUnfinishedPoses,
   PARTIAL_PREFIX,
   PROVENANCE_NAME,
+  UNTRACKED_NAME,
 } from "../../sleap/runner/result_files.ts";
 import type { JobContext, RoomConnection } from "../connection/job_context.ts";
 import { followJob } from "../follow/following.ts";
@@ -27,35 +29,35 @@ import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { unfinished } from "../tasks/task_traits.ts";
 import type { Submission } from "../../results/submission_record.ts";
 
-/** The downloaded results of a stopped prediction. */
+/** The downloaded results of such a prediction. */
 interface StoppedResults {
   readonly path: string;
   readonly record: Provenance;
 }
 
-/** Returns the records in `folder` of partial results whose names begin with `prefix`. */
-function partialRecords(folder: string, prefix: string, names: readonly string[]): string[] {
+/** Returns whether a name is that of the record beside partial results. A job may have left only its frames. */
+function isPartialRecord(name: string): boolean {
   const ending = `.${PROVENANCE_NAME}`;
-  return names.filter((name) =>
-    name.startsWith(prefix) &&
-    (name === PROVENANCE_NAME ||
-      name.endsWith(ending) && isPartialPredictions(name.slice(0, -ending.length)))
-  ).map((name) => join(folder, name));
+  const result = name.slice(0, -ending.length);
+  return name.endsWith(ending) && (isUnfinishedPoses(result) || isFramesCheckpoint(result));
 }
 
 /** Returns the records of each video's partial results in a batch, by the stem of its results. */
 export async function partialRecordsOf(stems: readonly string[]): Promise<Map<string, string[]>> {
   const found = new Map<string, string[]>();
   for (const [folder, own] of Map.groupBy(stems, (stem) => dirname(stem))) {
-    const names = (await namesIn(folder)).filter((name) => name.includes(PARTIAL_PREFIX));
+    const names = (await namesIn(folder)).filter(isPartialRecord);
     for (const stem of names.length > 0 ? own : []) {
-      found.set(stem, partialRecords(folder, `${basename(stem)}.${PARTIAL_PREFIX}`, names));
+      const starts = [PARTIAL_PREFIX, parse(UNTRACKED_NAME).name]
+        .map((start) => `${basename(stem)}.${start}`);
+      const records = names.filter((name) => starts.some((start) => name.startsWith(start)));
+      found.set(stem, records.map((name) => join(folder, name)));
     }
   }
   return found;
 }
 
-/** Downloads the results of those tasks of batches that were stopped. Returns whether there were any. */
+/** Downloads what those tasks of batches have left that were stopped or have failed. Returns whether there were any. */
 export async function downloadStopped(
   ids: readonly JobId[],
   context: JobContext,
@@ -70,7 +72,12 @@ export async function downloadStopped(
 /** The last task of a job in shards is their merge. */
 function awaitsDownload(tasks: readonly Task[]): boolean {
   const last = tasks.at(-1);
-  return last !== undefined && wasStopped([last]) && fetchedRun(last.record) === undefined;
+  if (last === undefined || fetchedRun(last.record) !== undefined) return false;
+  return wasStopped([last]) || hasFailedRun(last);
+}
+
+function hasFailedRun(task: Task): boolean {
+  return taskState(task) === "failed" && task.record.runs.length > 0;
 }
 
 /**
@@ -89,7 +96,9 @@ export async function resumeSingle(
   const records = new Set<string>();
   for (const { outputFolder, layout } of earlier ? [request, earlier] : [request]) {
     const folder = dirname(join(outputFolder, `${layout?.[0]?.to ?? ""}name`));
-    for (const path of partialRecords(folder, "", await namesIn(folder))) records.add(path);
+    for (const name of await namesIn(folder)) {
+      if (name === PROVENANCE_NAME || isPartialRecord(name)) records.add(join(folder, name));
+    }
   }
   const resumed = await withStoppedFrames(request, [...records], { tell });
   if (resumed.completes === undefined) {
@@ -136,7 +145,13 @@ async function lastSubmission(
       `${id} has not ended yet. To return to it, run \`sleap-rtc follow ${id}\`.`,
     );
   }
-  if (awaitsDownload(tasks)) await followJob(id, context, { isFetchOnly: true, watch() {} });
+  try {
+    if (awaitsDownload(tasks)) await followJob(id, context, { isFetchOnly: true, watch() {} });
+  } catch (error) {
+    // The worker refuses a download if the failed job has left no files.
+    const isEmpty = error instanceof Failure && error.kind === "job_refused";
+    if (!isEmpty || !tasks.some(hasFailedRun)) throw error;
+  }
   return await connection.store.target(id, undefined);
 }
 
@@ -160,9 +175,9 @@ export async function withStoppedFrames(
     const { request: asked, results, job_id } = record;
     const options = { ...asked.options, export: sortedFormats(original.spec["export"]) };
     const difference = await comparison.difference({ ...asked, options }, original);
-    const predictions = shownPath(
-      join(dirname(path), results.find(({ path }) => isPartialPredictions(path))?.path ?? ""),
-    );
+    const frames = results.find(({ path }) => isFramesCheckpoint(path));
+    const poses = results.find(({ path }) => isUnfinishedPoses(path));
+    const predictions = shownPath(join(dirname(path), (poses ?? frames)?.path ?? ""));
     if (difference !== undefined) {
       if (asked.inputs.files[0]?.path !== packagePlace(request)) continue;
       mismatch ??= new UsageError(
@@ -172,7 +187,6 @@ export async function withStoppedFrames(
       continue;
     }
     const completes = { record: path, job_id };
-    const frames = results.find(({ path }) => isFramesCheckpoint(path));
     // Workers that could not compare their videos with the recorded ones must read them again.
     const isSameVideo = asked.worker_videos.length === 0 ||
       (asked.worker_videos_digest ?? "") === original.workerVideosDigest;
@@ -193,7 +207,9 @@ async function readStopped(paths: readonly string[]): Promise<StoppedResults[]> 
   const found: StoppedResults[] = [];
   for (const path of paths) {
     const record = await readProvenance(path);
-    if (record?.outcome === "stopped_early") found.push({ path, record });
+    const hasFailed = record?.outcome === "failed" &&
+      record.results.some(({ path }) => isFramesCheckpoint(path));
+    if (record?.outcome === "stopped_early" || hasFailed) found.push({ path, record });
   }
   const dateOf = ({ record }: StoppedResults) => Date.parse(record.request.submitted_at);
   return found.toSorted((one, other) => dateOf(other) - dateOf(one));

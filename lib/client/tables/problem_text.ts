@@ -1,5 +1,6 @@
 /** Tells the user why recordings have no table, once for all that have the same reason. */
 
+import { RESUME_ADVICE } from "../../base/failure.ts";
 import { dirname } from "node:path";
 import { isWithin } from "../../os/platform/paths.ts";
 import { shellWord } from "../../os/shell_word.ts";
@@ -10,7 +11,6 @@ import type { DecidedStudy } from "../study/core/study.ts";
 import { faultOf, type StudyDisk } from "../study/study_disk.ts";
 import { lossText, unreadableText } from "../study/study_warnings.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
-import { RESUME_ADVICE } from "../view/partial_results.ts";
 import { conflictLines, groupConflicts } from "./conflict_text.ts";
 import { mayBeDropped } from "./core/answers.ts";
 import type { OpenQuestions } from "./core/open_questions.ts";

@@ -6,8 +6,6 @@ import type { FinishedRun } from "../../remote/run/following.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { isPartialPredictions } from "../../sleap/runner/result_files.ts";
 
-export const RESUME_ADVICE = "To complete the results, repeat the `track` command with --resume.";
-
 /** Returns the path of the predictions among the results, if they lack frames. */
 export function partialPredictionsIn(
   { folder, files, isStoppedEarly }: Pick<FinishedRun, "folder" | "files" | "isStoppedEarly">,

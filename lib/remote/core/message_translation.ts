@@ -35,6 +35,7 @@ export function toProgressEvent(event: JobEvent): JobProgressEvent | Failure {
     case "job_failed":
       return new TrainerFailure(event.reason, event.exit_code, {
         hasNoResult: event.has_no_result,
+        hasFrames: event.has_frames,
       });
     case "job_cancelled": {
       const left = event.reason === undefined ? "" : `; ${event.reason}`;

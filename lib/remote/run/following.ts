@@ -9,6 +9,7 @@ import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 import { recordedOutcome, type RunSummary } from "../core/job_state.ts";
 import type { TrainingOutcome } from "../../protocol/job/training_outcome.ts";
 import { removeCompleted } from "../../results/completed_results.ts";
+import { isUnfinishedPoses } from "../../sleap/runner/result_files.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { downloadedResults, driveJob, type DrivenJob } from "./job_driver.ts";
@@ -84,8 +85,10 @@ export async function followToEnd(
         };
         await saveProvenance({ ...run, ...home }, recordWriter.record, { isShared, save });
         const { completes } = recordWriter.record.request_facts ?? {};
-        const hasSucceeded = outcome === "completed" || outcome === "stopped_early";
-        if (completes !== undefined && hasSucceeded) await removeCompleted(completes, home);
+        // A failed job that could save its poses has also taken over all earlier frames.
+        const hasAllFrames = outcome === "completed" || outcome === "stopped_early" ||
+          (outcome === "failed" && results.files.some(({ path }) => isUnfinishedPoses(path)));
+        if (completes !== undefined && hasAllFrames) await removeCompleted(completes, home);
         await job.received?.({ home, results });
       },
     });

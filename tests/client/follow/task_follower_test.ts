@@ -111,7 +111,29 @@ const BROKEN_GPU = run(1, undefined, {
 const FETCH = { isFetchOnly: true };
 const REATTACH = { reattachMs: 10 * SECOND_MS };
 
+const CRASHED: Input[] = [{
+  type: "failed",
+  error: new TrainerFailure("The trainer was killed by SIGSEGV", 139, { hasFrames: true }),
+  isRefused: false,
+  last: undefined,
+  hasModel: false,
+}];
+
 const CASES: [string, Scene, RegExp][] = [
+  [
+    "a prediction that has failed with frames",
+    {
+      record: { runs: [run(1, "failed")] },
+      firstAnswer: CRASHED,
+      answer: [{ type: "finished", result: { folder: "a" }, hasModel: false, unfinished: "a/b" }],
+    },
+    /^job_failed: .*SIGSEGV\. The frames so far are in a\/b\. .* --resume\.$/,
+  ],
+  [
+    "a prediction whose frames cannot be downloaded",
+    { record: { runs: [run(1, "failed")] }, firstAnswer: CRASHED, answer: UNREACHABLE },
+    /^job_failed: .*SIGSEGV\. The frames so far are still on the worker\. .* --resume\.$/,
+  ],
   ["a finished task", { record: DONE }, /^downloaded/],
   ["a queued task", { record: { holders: held("inputs", A) } }, /^waiting/],
   ["a cancelled task", { record: { request: "cancel" } }, /^job_cancelled/],

@@ -21,6 +21,7 @@ import {
   type FailureKind,
   isOutage,
   LostRun,
+  RESUME_ADVICE,
   stillQueued,
   TrainerFailure,
   UnknownRun,
@@ -121,7 +122,7 @@ export type FollowOutcome<Result> =
   | { readonly result: Result; readonly error?: never }
   | { readonly result?: never; readonly error: unknown };
 
-/** Where the follower is. `downloading` saves the model of a run that has failed after training. */
+/** Where the follower is. `downloading` saves the model or the frames that a failed run has left. */
 export type FollowerState<Result> =
   | { readonly name: "waiting" }
   | { readonly name: "attached"; readonly source: RunSource }
@@ -141,8 +142,14 @@ export type FollowerInput<Result> =
     readonly type: "saved";
     readonly success: { readonly digest: Sha256; readonly isStoppedEarly: boolean } | undefined;
   }
-  /** `hasModel` says whether a model is among the downloaded files. */
-  | { readonly type: "finished"; readonly result: Result; readonly hasModel: boolean }
+  | {
+    readonly type: "finished";
+    readonly result: Result;
+    /** Whether a model is among the downloaded files. */
+    readonly hasModel: boolean;
+    /** The path of the poses among them, if they are those of a job that has not finished. */
+    readonly unfinished?: string | undefined;
+  }
   | {
     readonly type: "failed";
     readonly error: unknown;
@@ -263,6 +270,10 @@ export class TaskFollower<Result extends { readonly folder: string }> {
         return this.#recordDownload(source.run, input.success, now);
       case "finished":
         if (state.name !== "downloading") return this.#end({ result: input.result });
+        if (state.failure.hasFrames) {
+          const { unfinished = input.result.folder } = input;
+          return this.#end({ error: withFrames(state.failure, `in ${unfinished}`) });
+        }
         // sleap-nn also reports a finished training if it was stopped before its first checkpoint.
         if (!input.hasModel) return this.#end({ error: state.failure });
         return this.#end({
@@ -270,9 +281,12 @@ export class TaskFollower<Result extends { readonly folder: string }> {
         });
       case "failed": {
         if (state.name !== "downloading") return this.#onFailure(state, input, now);
-        const reason = `Cannot download the model: ${errorMessage(input.error)}`;
+        const { hasFrames } = state.failure;
+        const what = hasFrames ? "frames so far" : "model";
+        const reason = `Cannot download the ${what}: ${errorMessage(input.error)}`;
         this.#effects.push({ type: "warning", reason });
-        return this.#end({ error: afterTraining(state.failure, "still on the worker") });
+        const explain = hasFrames ? withFrames : afterTraining;
+        return this.#end({ error: explain(state.failure, "still on the worker") });
       }
       default:
         input satisfies never;
@@ -445,7 +459,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       this.#avoid(source, error, now.at);
       return status === "lost" ? this.#reportLoss() : undefined;
     }
-    if (!(error instanceof TrainerFailure && hasModel)) return this.#end({ error });
+    const hasLeftFiles = error instanceof TrainerFailure && (hasModel || error.hasFrames);
+    if (!hasLeftFiles) return this.#end({ error });
     this.#state = { name: "downloading", source, failure: error };
     this.#effects.push({ type: "attach", source, aim: "salvage" });
   }
@@ -657,6 +672,12 @@ function afterTraining({ message, exitCode }: TrainerFailure, place: string): Tr
     `A step after training failed. The trained model is ${place}. ${message}`,
     exitCode,
   );
+}
+
+function withFrames({ message, exitCode }: TrainerFailure, place: string): TrainerFailure {
+  const problem = message.replace(/\.$/, "");
+  const text = `${problem}. The frames so far are ${place}. ${RESUME_ADVICE}`;
+  return new TrainerFailure(text, exitCode, { hasFrames: true });
 }
 
 /** Returns whether a task waits for another run, although its last one has succeeded. */

@@ -95,5 +95,6 @@ export function scopeOf({ outcome, request }: StudyJob): RunScope {
   const { kind, frame_filter: filter } = request.options;
   if (kindTraits(kind).trains || filter !== undefined) return "selected_frames";
   const input = request.inputs.files[0]?.path ?? "";
-  return outcome === "stopped_early" || isPartialPredictions(input) ? "partial" : "video";
+  const isUnfinished = outcome === "stopped_early" || outcome === "failed";
+  return isUnfinished || isPartialPredictions(input) ? "partial" : "video";
 }
