@@ -6,6 +6,7 @@ import { HOUR_MS } from "../../base/time.ts";
 import { ancestorsOf } from "../../os/platform/paths.ts";
 import {
   isPredictionsFile,
+  isUnfinishedPoses,
   PROVENANCE_NAME,
   QUALITY_NAME,
   REPLACED_FOLDER,
@@ -45,7 +46,7 @@ export async function resultsIn(
     for (const { path, sha256 } of job.results) {
       // Other people may write to the folder, so a record cannot name a file outside it.
       const isOwn = path === basename(path) && path.normalize() === (subject ?? path).normalize();
-      if (!isOwn || !isPredictionsFile(path)) continue;
+      if (!isOwn || !(isPredictionsFile(path) || isUnfinishedPoses(path))) continue;
       const state = tag === undefined ? "current" : "earlier";
       const facts = { job, sha256, origin: job.origin, hasOlderVideo: hasOlderVideo(job) };
       results.push({ ...facts, path: join(folder, subject ?? path), state });

@@ -3,7 +3,7 @@
 import { isJobId, type JobId } from "../../../base/id.ts";
 import { kindTraits } from "../../../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../../../protocol/job/run.ts";
-import { isPartialPredictions } from "../../../sleap/runner/result_files.ts";
+import { isPartialPredictions, isUnfinishedPoses } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile } from "./file_names.ts";
 import type { RunScope } from "./ledger.ts";
 
@@ -97,4 +97,12 @@ export function scopeOf({ outcome, request }: StudyJob): RunScope {
   const input = request.inputs.files[0]?.path ?? "";
   const isUnfinished = outcome === "stopped_early" || outcome === "failed";
   return isUnfinished || isPartialPredictions(input) ? "partial" : "video";
+}
+
+/** Returns whether a job has left the poses of a whole video, because only its tracker has failed. */
+export function lacksOnlyTracks(record: StudyJob | undefined): boolean {
+  if (record?.outcome !== "failed") return false;
+  const { outcome: _outcome, ...job } = record;
+  return scopeOf(job) === "video" &&
+    job.results.some(({ path }) => isUnfinishedPoses(path) && !isPartialPredictions(path));
 }

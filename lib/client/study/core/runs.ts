@@ -12,7 +12,14 @@
 import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { isPartialPredictions } from "../../../sleap/runner/result_files.ts";
 import { isPoseFile, likeness, recordingName } from "./file_names.ts";
-import { inputOf, isTrackerOnly, scopeOf, type StudyJob, videoOf } from "./job_record.ts";
+import {
+  inputOf,
+  isTrackerOnly,
+  lacksOnlyTracks,
+  scopeOf,
+  type StudyJob,
+  videoOf,
+} from "./job_record.ts";
 import type { KnownRun, RunScope, StudyLedger, TrackedVideo } from "./ledger.ts";
 import type { PoseFile, RecordedCopy, RecordedResult, Scan } from "./scan.ts";
 
@@ -270,7 +277,8 @@ function inheritVideos(runs: readonly PoseRun[], scan: Scan): void {
       const parent = file && (likeliest(inputs, file, scan) ?? likeliest(relatives, file, scan));
       if (parent === undefined) continue;
       run.video = parent.video;
-      if (run.scope === "video") run.scope = parent.scope;
+      const isCompleted = isTrackerOnly(run.job) && lacksOnlyTracks(parent.job);
+      if (run.scope === "video" && !isCompleted) run.scope = parent.scope;
       open.delete(run);
     }
   }
