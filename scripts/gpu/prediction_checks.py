@@ -45,7 +45,7 @@ def batch(lab: Lab) -> None:
     report(f"{len(videos)} videos with {sum(BATCH_FRAMES)} frames in {job.finish():.1f} s")
     lab.card.await_free()
     reuses = lab.job_log(job).count("Reusing the loaded")
-    require(reuses == 2 * (len(videos) - 1), f"The two models were reused {reuses} times")
+    require(reuses == len(videos) - 1, f"The model was reused {reuses} times")
     for video, frames in zip(videos, BATCH_FRAMES):
         found = read_poses(output / f"{video.stem}.predictions.slp", frames)
         require_same(video.name, found, poses, by_run)

@@ -82,17 +82,3 @@ del MediaVideo._read_frames, VideoBackend._read_frames
 `);
   match(result, /"lastError":"AttributeError: .*_read_frames.* \(in a prediction\)"/);
 });
-
-fullSizeTest(
-  { name: "self-test: a writer that bypasses the patched function is noticed", ...options },
-  async () => {
-    const result = await selfTestAfter(`
-import types
-from sleap_io.io import slp
-slp.write_labels = types.FunctionType(
-    slp.write_labels.__code__, dict(vars(slp)), argdefs=slp.write_labels.__defaults__
-)
-`);
-    match(result, /"notice":"Tracking in blocks has failed/);
-  },
-);

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import signal
+import time
 from collections.abc import Generator, Iterator
+from pathlib import Path
 from typing import Any
-
-import numpy as np
 
 from ..shortcuts.pose_layers import is_pose_layer
 from ..shortcuts.threaded_map import read_ahead
@@ -90,8 +90,10 @@ def record_batches(
     """Returns False if it was stopped. `parts` are the sizes of all shards, if this is one."""
     total, stop = len(records.is_done), accept_stop()
     progress, window = Progress("predicting", total, parts=parts), settings.window_progress()
-    if records.count > 0:
-        print(f"Continuing after {records.count} of {total} frames", flush=True)
+    earlier, since = records.count, time.monotonic()
+    if earlier > 0:
+        print(f"Continuing after {earlier} of {total} frames", flush=True)
+    settings.log(f"Starting inference | source={Path(settings.order.source).name} | frames={total}")
     with contextlib.closing(outputs), saving_at_end(checkpoints):
         progress.report(records.count)
         for batch in outputs:
@@ -102,7 +104,9 @@ def record_batches(
             if stop.is_made and records.count < total:
                 return False
     # As in sleap-nn, frames that cannot be read leave the total.
-    if (done := int(np.count_nonzero(records.is_done))) < total:
+    if (done := records.count) < total:
         Progress("predicting", done, parts=parts).report(done)
         window(done, done)
+    rate = (done - earlier) / (time.monotonic() - since)
+    settings.log(f"Inference complete | frames={done} | throughput={rate:.1f} fps")
     return True

@@ -77,6 +77,10 @@ class Settings:
         if not self["ensure_grayscale"]:
             keep_colour_for(self.order.models)
 
+    def log(self, line: str) -> None:
+        """Prints where sleap-nn logs."""
+        print(line, file=sys.stderr if self["gui"] else sys.stdout, flush=True)
+
     def window_progress(self) -> Report:
         """Prints the lines that SLEAP's window reads, if it has asked for them."""
         return cli._gui_progress_callback() if self["gui"] else lambda _done, _total: None
