@@ -27,6 +27,8 @@ def run_order(order: Any, options: tuple[str, ...]) -> None:
     """Takes the place of the prediction's loop. Shards do not join, so a merge predicts all frames."""
     from sleap_rtc_worker.stage.stop_request import report_uncounted
 
+    if order.only_saves:
+        sys.exit("The stand-in records no frames before its last")
     report_uncounted("predicting" if order.models else "tracking")
     output, frames = order.predictions, order.frames and Path(order.frames).read_text()
     if shard := order.shard:

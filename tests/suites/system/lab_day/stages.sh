@@ -20,7 +20,26 @@ field() {
   value=${order#*\""$1"\":\"}
   printf %s "${value%%\"*}"
 }
+# Prints each path of a list on a line.
+list() {
+  value=${order#*\""$1"\":\[}
+  printf '%s\n' "${value%%\],\"*}" | sed 's/^"//; s/"$//; s/","/\n/g'
+}
 case $order in
+  # The stand-in records no frames before its last, so a failed run has none to save.
+  *'"only_saves":true'*) exit 1 ;;
+  *'"merged":[]'*)
+    shift
+    while read -r model; do set -- "$@" --model_paths "$model"; done <<END
+$(list models)
+END
+    result=predictions
+    case $order in *'"shard":{"index":'*)
+      shard=${order#*\"index\":} shard=shard${shard%%,*} result=records ;;
+    esac
+    set -- predict --data_path "$(field source)" -o "$(field $result)" "$@" ;;
+  *'"merged":['*)
+    set -- '{"count"' "$(field source)" "$(field predictions)" "$(dirname "$(list merged | head -n 1)")" ;;
   '{"allows_blocks"'*) shift ;;
   '{"index"'*'"video":'*) shift && set -- "$order" "$(field video)" "$(field predictions)" "$@" ;;
   '{"count"'*'"video":'*) set -- "$order" "$(field video)" "$(field predictions)" "$(field shards)" ;;
@@ -75,7 +94,7 @@ begin() {
   else
     read_input "$input" "${shard:-whole}"
     stamp=$digest$(print_given_weights)
-    # As in our prediction hook, SIGINT ends the frames early, and what follows them runs as usual.
+    # As in our prediction's loop, SIGINT ends the frames early, and what follows them runs as usual.
     trap is_stopped=1 INT
     report predicting 1
   fi
