@@ -100,7 +100,10 @@ Deno.test("e2e: a killed tracker runs again with the worker's memory, also in a 
       );
       const task = names.length > 1 ? `${jobId}t1` : jobId;
       const { stdout } = await endsWith(stage.lab.start(["logs", task]), 0, HANG_MS);
-      match(stdout, /Started the tracker.*It runs again alone.*Started the tracker/s);
+      match(
+        stdout,
+        /Started the tracker.*killed by SIGKILL.*Continuing from its saved frames.*Started the tracker/s,
+      );
       doesNotMatch(stdout, /sleap-rtc: reserve/);
     }
   }));

@@ -300,27 +300,16 @@ Deno.test(
 );
 
 fullSizeTest({
-  name: "e2e: a sleap-nn that has lost what our hook needs refuses a stop, and finishes",
+  name: "e2e: a sleap-nn that lacks what the loop needs fails the job, and names the remedy",
   ...options,
 }, async () => {
   await using lab = await SleapNnLab.open();
   const model = await lab.usePacedTrainer(5_000);
   const where = "import sleap_nn.inference.predictor as module; print(module.__file__)";
   const module = await pythonOutput(join(dirname(lab.sleapNn), "python"), "-c", where);
-  await Deno.writeTextFile(module.trim(), "");
-  const video = await longVideo(lab, "long.mp4", 2_400);
+  await Deno.writeTextFile(module.trim(), "class Predictor: pass");
+  const [video = ""] = await lab.videos(1, 100);
   await lab.addWorkers("gpu");
-  for (const shards of ["off", "2"]) {
-    const output = lab.path(`out-${shards}`);
-    const flags = ["--model", model, "--shards", shards, "--output", output, "--json"];
-    const command = lab.lab.start(["track", video, ...flags]);
-    {
-      using _slow = holdPaced(lab.sleapNn, "pace");
-      const jobId = await jobOf(command);
-      equal((await reached(command, "predicting", 0))["total"], null);
-      match((await run(lab, 6, "stop", jobId)).text, /its version of sleap-nn cannot end early/);
-    }
-    equal((await command.exited(HANG_MS)).code, 0);
-    equal((await lab.predictions(join(output, "predictions.slp")))[0]?.length, 2_400);
-  }
+  const { text } = await run(lab, 1, "track", video, "--model", model);
+  match(text, /lack .*Predictor\._needs_gt_instances, so nothing can be .*trainer install/);
 });

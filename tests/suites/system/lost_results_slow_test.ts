@@ -8,6 +8,7 @@ import type { LabWorker } from "../../../lib/demo/lab/lab.ts";
 import { parentJobId } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { HANDED_OVER } from "../../../lib/worker/handover_report.ts";
+import { FRAMES_CHECKPOINT_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { lacks } from "../../requirements.ts";
 import { fullSizeTest, sampled, sized } from "../../support/test_size.ts";
 import { eventually, HANG_MS, LONG_HANG_MS } from "./harness/condition.ts";
@@ -200,7 +201,7 @@ fullSizeTest({
       () => globSync(join(jobs, "*", "verdict.json"))[0],
       LONG_HANG_MS,
     );
-    await zeroFill(globSync(join(dirname(verdict), "output", "*.slp")));
+    await zeroFill([join(dirname(verdict), "output", FRAMES_CHECKPOINT_NAME)]);
     await endsWith(track, 0, LONG_HANG_MS);
     assert.ok(existsSync(join(stage.results, "predictions.slp")));
     const repeated = globSync("*t?run*", { cwd: jobs }).map((name) => name.replace(/run2.*/, ""));

@@ -69,8 +69,8 @@ Deno.test("e2e: jobs that run out of GPU memory continue with a smaller batch", 
       );
       const notices = track.lines.flatMap(({ text }) => /^Out of GPU.*/.exec(String(text)) ?? []);
       assert.deepEqual(notices, [
-        "Out of GPU memory at batch size 4. Starting again with batch size 2.",
-        "Out of GPU memory at batch size 2. Starting again with batch size 1.",
+        "Out of GPU memory at batch size 4. Continuing with batch size 2.",
+        "Out of GPU memory at batch size 2. Continuing with batch size 1.",
       ]);
       assert.deepEqual(await reductions("one/provenance.json"), ["The prediction 4 1"]);
     });

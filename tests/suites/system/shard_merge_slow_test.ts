@@ -17,8 +17,8 @@ import {
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "harness/animals.py");
-const SET_VERSION = "import sleap_io as s, sys; labels = s.load_slp(sys.argv[1]); " +
-  "labels.provenance['sleap_nn_version'] = sys.argv[2]; labels.save(sys.argv[1])";
+/** The output of a merge that has predicted nothing itself. */
+const ONLY_MERGED = new RegExp(`^${GPU_UNNEEDED}\\nShards were predicted on cuda\\n$`);
 
 interface Case {
   readonly name: string;
@@ -28,8 +28,8 @@ interface Case {
   readonly fields: Record<string, unknown>;
   /** Changes the second shard's record. */
   readonly damage?: Record<string, unknown>;
-  /** The sleap-nn that the second shard's provenance names. */
-  readonly version?: string;
+  /** Whether another version of sleap-nn predicts the second shard. */
+  readonly isMixed?: true;
   readonly notice?: RegExp;
 }
 
@@ -57,14 +57,15 @@ const CASES: readonly Case[] = [
     shards: 2,
     fields: { options: { tracking: true } },
     damage: { first: ["another frame"] },
-    notice: /in one run, because two workers decode frame 100 differently/,
+    notice:
+      /from frame 100 on are not used: two workers decode frame 100 differently.*after 100 of 200/s,
   },
   {
     name: "a shard from another sleap-nn",
     shards: 2,
     fields: { frames: "0-7" },
-    version: "0.3.2",
-    notice: /in one run, because its shards come from different versions of sleap-nn \(0\.3\.2, /,
+    isMixed: true,
+    notice: /4 saved frames are not used, because another version of sleap-nn.*after 4 of 8/s,
   },
 ];
 
@@ -73,25 +74,29 @@ Deno.test("e2e: merged shards equal one run", { ignore: lacks("sleap-io") }, asy
   const folder = await Deno.makeTempDir();
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   const program = await installPacedSleapNn(folder, PYTHON);
-  const python = join(program, "..", "python");
+  const other = await installPacedSleapNn(folder, PYTHON, "0.3.6", "other");
   await pacedModel(folder, 1e9);
   await pythonOutput(PYTHON, ANIMALS, "clips", folder, "1", "200");
   for (const name of ["dropped.mp4", "dropped.avi", "dropped.mkv"]) {
     await dropFrames(PYTHON, join(folder, "clip1.mp4"), join(folder, name));
   }
 
-  const run = async (spec: JobSpec, name: string) => {
+  const run = async (spec: JobSpec, name: string, path = program) => {
+    const python = join(path, "..", "python");
     const output = join(folder, name);
     await removeTree(output);
     await Deno.mkdir(output, { recursive: true });
     const inputOf = (path: string) => join(folder, path);
     const paths = { inputOf, output, texts: output, names: "" };
     const job = runnerJobOf(spec);
+    for (const { name, text } of job.texts) await Deno.writeTextFile(join(output, name), text);
     const [stage] = job.stages(paths, {
-      programs: { "sleap-nn": { path: program, python, version: "0.3.5" } },
+      programs: { "sleap-nn": { path, python, version: "0.3.5" } },
       self: { executable: "", leading: [] },
     });
-    return await pythonOutput(python, ...stage?.command.args ?? []);
+    const [flag = "", code, ...args] = stage?.command.args ?? [];
+    // The notes on frames go to stderr.
+    return await pythonOutput(python, flag, `import os; os.dup2(1, 2)\n${code}`, ...args);
   };
 
   await test.step("OpenCV's own seek misses a frame of this video", async () => {
@@ -100,21 +105,20 @@ Deno.test("e2e: merged shards equal one run", { ignore: lacks("sleap-io") }, asy
     assert.equal(await pythonOutput(PYTHON, "-c", seek, join(folder, "dropped.mp4")), "False\n");
   });
   for (const { name, shards, video = "dropped.mp4", fields, ...expected } of CASES) {
-    const { damage, version, notice = new RegExp(`^${GPU_UNNEEDED}\n$`) } = expected;
+    const { damage, isMixed, notice = ONLY_MERGED } = expected;
     await test.step(name, async () => {
       const job = { kind: "track", runner: "sleap-nn", run_name: "run", package: video };
       const spec = { ...job, models: ["paced-model"], ...fields };
       const parts = shardParts(spec, shards).map((part) => part.spec);
       await Promise.all([
         run(spec, "direct"),
-        ...parts.slice(0, -1).map((part, index) => run(part, `shards/${index + 1}`)),
+        ...parts.slice(0, -1).map((part, index) =>
+          run(part, `shards/${index + 1}`, isMixed && index === 1 ? other : program)
+        ),
       ]);
       const record = join(folder, "shards", "2", "shard.json");
       const recorded = JSON.parse(await Deno.readTextFile(record));
       await Deno.writeTextFile(record, JSON.stringify({ ...recorded, ...damage }));
-      if (version !== undefined) {
-        await pythonOutput(PYTHON, "-c", SET_VERSION, join(record, "../predictions.slp"), version);
-      }
       assert.match(await run(parts.at(-1) ?? spec, "merged"), notice);
       const files = ["direct", "merged"].map((name) => join(folder, name, "predictions.slp"));
       const [direct, merged] = JSON.parse(await pythonOutput(PYTHON, ANIMALS, "dump", ...files));
