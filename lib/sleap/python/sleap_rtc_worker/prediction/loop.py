@@ -7,6 +7,7 @@ of shards. It predicts the frames between them, so what follows gets the batches
 from __future__ import annotations
 
 import functools
+import itertools
 from datetime import datetime
 from multiprocessing.connection import Connection
 from typing import Any
@@ -20,7 +21,6 @@ from ..poses.arrays import Mask
 from ..shortcuts.pose_layers import has_only_poses
 from ..stage.gpu_unneeded import give_up_gpu
 from ..stage.partial_result import Partial, mark_partial
-from ..stage.progress import Progress
 from ..stage.stop_request import NothingPredicted, accept_stop
 from .checkpoints import Checkpoints, resumed_checkpoints
 from .damage_report import report_damage
@@ -99,13 +99,8 @@ class Prediction:
     def _continue(self, records: Records) -> Checkpoints:
         """The worker has the checkpoints and the shards, but maybe not the last attempt's records."""
         is_first_attempt = records.count == 0
-        merging = Progress("merging", len(self._source.keys))
-        for path in self._merge.records:
-            merging.report(records.count)
-            records.adopt([path], is_counted=True)
-        records.adopt(resumed_checkpoints(), is_counted=self._source.counted is not None)
-        if self._merge.records:
-            merging.report(len(self._source.keys))
+        paths = itertools.chain(self._merge.record_files(), resumed_checkpoints())
+        records.adopt(paths, is_counted=self._source.counted is not None)
         return Checkpoints(self._order.records, records, are_saved=is_first_attempt)
 
     def _is_lost(self) -> Mask:

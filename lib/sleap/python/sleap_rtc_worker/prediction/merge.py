@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from ..fixes.exact_frames import note_on_frames
 from ..stage.job_warnings import warn_beside, warnings_in
+from ..stage.progress import Progress
 from ..stage.stage_order import PredictionOrder
 from .shard import DESCRIPTION_NAME, Description
 
@@ -37,7 +40,7 @@ class Merge:
         all_shards = [json.loads((folder / DESCRIPTION_NAME).read_bytes()) for folder in folders]
         self.is_stopped = any("predicted" in shard for shard in all_shards)
         self.shards: list[Description] = []
-        self.records: list[Path] = []
+        self._records: list[Path] = []
         for folder, shard in zip(folders, all_shards):
             if shard["start"] == shard["stop"]:
                 continue
@@ -45,7 +48,7 @@ class Merge:
                 note_on_frames(f"The shards from frame {shard['start']} on are not used: {doubt}.")
                 break
             self.shards.append(shard)
-            self.records += filter(Path.exists, [folder / Path(order.records).name])
+            self._records.append(folder / Path(order.records).name)
         for line in dict.fromkeys(line for folder in folders for line in warnings_in(folder)):
             warn_beside(order.predictions, line)
             print(line, file=sys.stderr)
@@ -54,6 +57,15 @@ class Merge:
     def lost(self) -> set[int]:
         ranges = (one for shard in self.shards for one in shard.get("damaged", []))
         return {frame for first, last in ranges for frame in range(first, last + 1)}
+
+    def record_files(self) -> Iterator[Path]:
+        """Reports the progress of reading them. A shard that has failed at once has none."""
+        sizes = [shard.get("predicted", shard["stop"] - shard["start"]) for shard in self.shards]
+        progress = Progress("merging", sum(sizes))
+        for done, path in zip(itertools.accumulate(sizes), self._records):
+            if path.exists():
+                yield path
+            progress.report(done)
 
     def repeat_notes(self, own: list[str]) -> None:
         for note in dict.fromkeys(note for shard in self.shards for note in shard.get("notes", [])):
