@@ -12,8 +12,6 @@ Deno.test("the programs mark each skipped patch, and no other line", () => {
     [
       "Cannot save the frames so far",
       "Not caching the frames, because their size is unknown",
-      "The job keeps its GPU while it tracks",
-      "Tracking in blocks has failed",
       "{describe_lack(feature, name)}",
     ],
   );

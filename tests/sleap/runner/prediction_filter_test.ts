@@ -1,8 +1,8 @@
-/** Tests which workers filter existing predictions, and with which program. */
+/** Tests which workers filter existing predictions. */
 
-import { deepEqual, match } from "node:assert/strict";
+import { equal, match } from "node:assert/strict";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
-import { EXECUTABLES, PATHS } from "./runner_scene.ts";
+import { EXECUTABLES } from "./runner_scene.ts";
 
 const FILTERED = { filter_min_instance_score: "0.5" };
 const jobWith = (options: object, models: string[] = []) =>
@@ -19,17 +19,10 @@ const worker = (program: { version: string; python?: string }) => ({
   programs: { "sleap-nn": { path: "sleap-nn", ...program } },
 });
 
-Deno.test("a job filters by itself only where sleap-nn would not", () => {
-  const filters = (job: ReturnType<typeof jobWith>) =>
-    job.stages(PATHS, worker({ version: "0.3.5", python: "python" }))[0]?.command.args
-      .join().includes(".prediction_filters import main");
-  deepEqual([
-    filters(jobWith(FILTERED)),
-    filters(jobWith(FILTERED, ["model"])),
-    filters(jobWith({ filter_min_instance_score: "0" })),
-  ], [true, false, false]);
-});
-
-Deno.test("a plain trainer refuses filters that it would ignore", () => {
-  match(jobWith(FILTERED).refusal(worker({ version: "0.3.5" })) ?? "", /cannot filter existing/);
+Deno.test("only a plain trainer refuses filters, and only those that it would ignore", () => {
+  const plain = worker({ version: "0.3.5" });
+  match(jobWith(FILTERED).refusal(plain) ?? "", /cannot filter existing/);
+  equal(jobWith(FILTERED).refusal(worker({ version: "0.3.5", python: "python" })), undefined);
+  equal(jobWith(FILTERED, ["model"]).refusal(plain), undefined);
+  equal(jobWith({ filter_min_instance_score: "0" }).refusal(plain), undefined);
 });
