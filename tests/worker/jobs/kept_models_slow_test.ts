@@ -177,7 +177,9 @@ gpuTest("a failure, a crash and a cancellation each free the GPU", async (scene,
     equal(await calls(scene, client, task(2 * at + 1)), 1);
     const id = task(2 * at + 2);
     await scene.start(client, id, action);
-    ok(!scene.log(id).includes(LOADED));
+    // The repeat after a crash does load the model.
+    const log = scene.log(id);
+    ok(!log.slice(0, log.indexOf("begun")).includes(LOADED));
     if (action === WAITS) client.endJob("job_cancel", id);
     await client.next(action === WAITS ? "job_cancelled" : "job_failed", id);
     deepEqual(await processesOnGpu(), []);

@@ -71,7 +71,10 @@ for (const isSandboxed of [true, false]) {
     equal(isAlive(pid), false);
     await scene.start(client, task(4), WAITS);
     Deno.kill(await scene.warmPid(), "SIGKILL");
-    match((await client.next("job_failed")).reason, /killed by SIGKILL/);
+    const log = () => scene.log(task(4)).join("\n");
+    await until("its repeat", () => /killed by SIGKILL.*Continuing.*begun/s.test(log()));
+    client.endJob("job_cancel", task(4));
+    await client.next("job_cancelled");
     await scene.start(client, task(5), WAITS, { next_predictions: [{}] });
     client.endJob("job_stop", task(5));
     match((await client.next("job_refused")).reason, /it consists of several predictions/);
