@@ -47,6 +47,27 @@ export function newestCheckpoints(names: readonly string[]): string[] {
   return [...newest.values()].map(({ name }) => name).toSorted().slice(0, CHECKPOINTS_MAX);
 }
 
+/** Stands for the model in the name of a checkpoint that has all records of a lost prediction. */
+const RECORDS_MODEL = "r";
+
+/**
+ * Returns the name under which a lost prediction's records join its checkpoints, or `undefined` if those
+ * have as much. If no further checkpoint is allowed, the records replace the first, whose frames they have.
+ *
+ * @param newest The newest checkpoints, sorted by name.
+ */
+export function recordsCheckpoint(
+  bytes: number,
+  newest: readonly { readonly name: string; readonly bytes: number }[],
+): string | undefined {
+  const earlier = newest.find(({ name }) => name.startsWith(`${RECORDS_MODEL}.`));
+  const inEighths = newest.reduce((sum, one) => one === earlier ? sum : sum + one.bytes, 0);
+  if (bytes <= Math.max(inEighths, earlier?.bytes ?? 0)) return undefined;
+  const replaced = earlier ?? (newest.length < CHECKPOINTS_MAX ? undefined : newest[0]);
+  const [, model = RECORDS_MODEL, work = 0] = CHECKPOINT_NAME.exec(replaced?.name ?? "") ?? [];
+  return `${model}.${Number(work) + 1}.ckpt`;
+}
+
 /** Sums the epochs or thousandths of these checkpoints. */
 export function workSaved(names: readonly string[]): number {
   return names.reduce((sum, name) => sum + Number(CHECKPOINT_NAME.exec(name)?.[2] ?? 0), 0);

@@ -1,5 +1,5 @@
 /**
- * Keeps the frames of a prediction that has failed for good, as a partial result.
+ * Keeps the frames of a prediction that has failed or was lost: as a partial result, and for its next run.
  *
  * A merge runs only after all its shards have succeeded. A shard that fails therefore ends like one that
  * was stopped, and leaves its error among its results. The merge joins the frames of all shards, and then
@@ -17,8 +17,10 @@ import { writeWhole } from "../../os/disk/whole_file.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
+import { FRAMES_CHECKPOINT_NAME, PARTIAL_PREFIX } from "../../sleap/runner/result_files.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { SHARD_DESCRIPTION, SHARD_FAILURE, shardFolders } from "../../sleap/runner/shard_files.ts";
+import { addRecords } from "../checkpoint_store.ts";
 import { failed } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { hasRecords, nameUnfinishedResults, takePartialMark } from "./partial_results.ts";
@@ -48,9 +50,14 @@ export async function keepFrames(
     reviewed;
   if (verdict.type !== "failed" && verdict.type !== "lost") return verdict;
   const { isShard, keptFrames } = runnerJobOf(spec);
-  if (isShard) return verdict.type === "failed" ? await passOn(folder, spec, verdict) : verdict;
   const isResumable = keptFrames?.(executables).kept === "always";
-  nameUnfinishedResults(folder, isResumable);
+  if (isShard && verdict.type === "failed") return await passOn(folder, spec, verdict);
+  if (!isShard) nameUnfinishedResults(folder, isResumable);
+  // A failure may yet count as a loss, if the worker is shutting down. A merge gets its shards again.
+  if (isResumable && !isMerge(spec)) {
+    const name = (isShard ? "" : PARTIAL_PREFIX) + FRAMES_CHECKPOINT_NAME;
+    await addRecords(folder, join(folder.output, name));
+  }
   const hasFrames = verdict.type === "failed" && isResumable && hasRecords(folder);
   return hasFrames ? { ...verdict, hasFrames } : verdict;
 }

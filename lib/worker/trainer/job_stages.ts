@@ -134,7 +134,7 @@ export async function runStages(
       // After a failure, the worker may have to test the GPU.
       if (index === cpuOnlyFrom && exitCode === 0) out(GPU_UNNEEDED);
       if (stopFiles !== undefined) await writeMark(stopFiles.started);
-      if (index > 0 || !isOneStep) out(stage.announcement ?? title);
+      if (index > 0 || (!isOneStep && failedWith === undefined)) out(stage.announcement ?? title);
       // A stopped prediction has yet to save its frames. A further attempt predicts no more of them.
       const isSaving = () => stage.records !== undefined && keepsFrames() && isAskedToStop();
       const isCutOff = () => isSaving() ? isTerminated : isEnding || isStopping();

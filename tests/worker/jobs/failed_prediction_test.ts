@@ -5,8 +5,10 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
+import { recordsCheckpoint } from "../../../lib/protocol/job/checkpoint.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
+import { CheckpointStore } from "../../../lib/worker/checkpoint_store.ts";
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
 import { keepFrames } from "../../../lib/worker/jobs/failed_prediction.ts";
 import type { JobRun } from "../../../lib/worker/jobs/job_run.ts";
@@ -158,10 +160,29 @@ async function stopAtFirstFrame(run: JobRun, { output }: JobFolder): Promise<voi
 
 test("a shutdown after a stop loses the run, and keeps its records", async (folder) => {
   const attempts = [`${AWAIT_STOP}; kill -TERM $$`];
-  const { verdict, files } = await predict(folder, { attempts, meanwhile: stopAtFirstFrame });
+  const { job, verdict, files } = await predict(folder, { attempts, meanwhile: stopAtFirstFrame });
   deepEqual(verdict, { type: "lost", reason: "The trainer was ended by SIGTERM" });
   deepEqual(files, [`partial.${RECORDS}`]);
+  const store = new CheckpointStore(job);
+  await store.refresh();
+  await store.lend(async (paths) => {
+    const texts = await Promise.all(paths.values().map((path) => Deno.readTextFile(path)));
+    deepEqual(texts, ["frame\n"]);
+  });
 });
+
+const EIGHTHS = Array.from({ length: 8 }, (_, at) => `f${at}.1000.ckpt`);
+const lostRecords: [bytes: number, checkpoints: string[], wanted: string | undefined][] = [
+  [0, [], undefined],
+  [20, EIGHTHS.slice(0, 2), undefined],
+  [21, EIGHTHS.slice(0, 2), "r.1.ckpt"],
+  [11, ["f0.500.ckpt", "r.1.ckpt"], "r.2.ckpt"],
+  [81, EIGHTHS, "f0.1001.ckpt"],
+];
+for (const [bytes, names, wanted] of lostRecords) {
+  Deno.test(`lost records of ${bytes} bytes beside ${names.length} checkpoints of 10 are ${wanted}`, () =>
+    equal(recordsCheckpoint(bytes, names.map((name) => ({ name, bytes: 10 }))), wanted));
+}
 
 test("a crash after a stop is repeated, and the frames are delivered", async (folder) => {
   const attempts = [`${AWAIT_STOP}; kill -SEGV $$`, SAVE_SOME];
