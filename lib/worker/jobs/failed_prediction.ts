@@ -12,6 +12,7 @@ import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
 import { syncTree } from "../../keeper/file_linking.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
+import { diskErrorMessage } from "../../os/disk/hiccup.ts";
 import { readText } from "../../os/disk/text_file.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
@@ -42,7 +43,11 @@ export function isMerge(spec: JobSpec): boolean {
  */
 export async function keepFrames(
   folder: JobFolder,
-  { spec, executables }: { readonly spec: JobSpec; readonly executables: Executables },
+  { spec, executables, remark }: {
+    readonly spec: JobSpec;
+    readonly executables: Executables;
+    readonly remark: (text: string) => void;
+  },
   reviewed: Verdict,
 ): Promise<Verdict> {
   const isShort = reviewed.type === "done" ? reviewed.isStoppedEarly : reviewed.type === "failed";
@@ -56,7 +61,9 @@ export async function keepFrames(
   // A failure may yet count as a loss, if the worker is shutting down. A merge gets its shards again.
   if (isResumable && !isMerge(spec)) {
     const name = (isShard ? "" : PARTIAL_PREFIX) + FRAMES_CHECKPOINT_NAME;
-    await addRecords(folder, join(folder.output, name));
+    await addRecords(folder, join(folder.output, name)).catch((error: unknown) =>
+      remark(`Another run would repeat the last frames: ${diskErrorMessage(error)}`)
+    );
   }
   const hasFrames = verdict.type === "failed" && isResumable && hasRecords(folder);
   return hasFrames ? { ...verdict, hasFrames } : verdict;

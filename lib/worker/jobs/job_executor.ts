@@ -482,7 +482,8 @@ export class JobExecutor {
         verdict,
         remark,
       });
-      const final = await outlastHiccup(() => keepFrames(folder, { spec, executables }, reviewed))
+      const kept = () => keepFrames(folder, { spec, executables, remark }, reviewed);
+      const final = await outlastHiccup(kept)
         .catch((error: unknown) => unkeptVerdict(reviewed, error));
       this.#dispatch({ type: "ended", jobId, verdict: withHolder(final, holder) });
     });

@@ -1,6 +1,6 @@
 /** Tests what becomes of a prediction's frames if it crashes, fails or is shut down. A script stands for Python. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, fail } from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
@@ -61,7 +61,7 @@ async function predict(folder: string, scene: Scene) {
   const executables = { programs: { "sleap-nn": { path: python, python } }, self: selfCommand() };
   return {
     job,
-    verdict: ended && await keepFrames(job, { spec, executables }, ended),
+    verdict: ended && await keepFrames(job, { spec, executables, remark: fail }, ended),
     files: readdirSync(job.output).toSorted(),
     tried: (await Deno.readTextFile(log)).trim().replaceAll("\n", " "),
   };
