@@ -5,14 +5,12 @@
 
 import { join } from "node:path";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
-import { linkOrCopy } from "../keeper/file_linking.ts";
-import { infoIfPresent, namesIn, removeTree } from "../os/folder_content.ts";
+import { namesIn, removeTree } from "../os/folder_content.ts";
 import { renamePath } from "../os/platform/renaming.ts";
 import {
   CHECKPOINT_BYTES_MAX,
   CHECKPOINT_NAME,
   newestCheckpoints,
-  recordsCheckpoint,
 } from "../protocol/job/checkpoint.ts";
 
 /**
@@ -88,29 +86,6 @@ export class CheckpointStore {
     await removeTree(unchecked);
     throw new Error(`${name} must be a file of at most ${CHECKPOINT_BYTES_MAX} bytes`);
   }
-}
-
-/**
- * Adds the records of a prediction that has ended to its checkpoints. A shutdown may kill it before it
- * can save its last frames there itself.
- */
-export async function addRecords(folder: JobFolder, records: string): Promise<void> {
-  const info = await infoIfPresent(records);
-  if (info?.isFile !== true) return;
-  const sizes = new Map<string, number>();
-  for (const place of [folder.checkpoints, folder.shelf, folder.resumedCheckpoints]) {
-    for (const name of await checkpointsIn(place)) {
-      sizes.set(name, (await infoIfPresent(join(place, name)))?.size ?? 0);
-    }
-  }
-  const newest = newestCheckpoints([...sizes.keys()])
-    .map((name) => ({ name, bytes: sizes.get(name) ?? 0 }));
-  const name = recordsCheckpoint(info.size, newest);
-  if (name === undefined) return;
-  // The store may look at any moment, and must not find half a copy.
-  const unfinished = join(folder.checkpoints, "unfinished");
-  await linkOrCopy(records, unfinished);
-  await renamePath(unfinished, join(folder.checkpoints, name));
 }
 
 async function checkpointsIn(folder: string): Promise<string[]> {

@@ -21,9 +21,9 @@ import { runnerJobOf } from "../../sleap/runner/registry.ts";
 import { FRAMES_CHECKPOINT_NAME, PARTIAL_PREFIX } from "../../sleap/runner/result_files.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { SHARD_DESCRIPTION, SHARD_FAILURE, shardFolders } from "../../sleap/runner/shard_files.ts";
-import { addRecords } from "../checkpoint_store.ts";
 import { failed } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
+import { addRecords } from "./lost_records.ts";
 import { hasRecords, nameUnfinishedResults, takePartialMark } from "./partial_results.ts";
 import { addWarning } from "./result_paths.ts";
 
