@@ -1,5 +1,5 @@
 /**
- * Keeps the frames of a prediction that has failed for good, as a partial result.
+ * Keeps the frames of a prediction that has failed or was lost: as a partial result, and for its next run.
  *
  * A merge runs only after all its shards have succeeded. A shard that fails therefore ends like one that
  * was stopped, and leaves its error among its results. The merge joins the frames of all shards, and then
@@ -12,15 +12,18 @@ import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
 import { syncTree } from "../../keeper/file_linking.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
+import { diskErrorMessage } from "../../os/disk/hiccup.ts";
 import { readText } from "../../os/disk/text_file.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
+import { FRAMES_CHECKPOINT_NAME, PARTIAL_PREFIX } from "../../sleap/runner/result_files.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { SHARD_DESCRIPTION, SHARD_FAILURE, shardFolders } from "../../sleap/runner/shard_files.ts";
 import { failed } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
+import { addRecords } from "./lost_records.ts";
 import { hasRecords, nameUnfinishedResults, takePartialMark } from "./partial_results.ts";
 import { addWarning } from "./result_paths.ts";
 
@@ -40,7 +43,11 @@ export function isMerge(spec: JobSpec): boolean {
  */
 export async function keepFrames(
   folder: JobFolder,
-  { spec, executables }: { readonly spec: JobSpec; readonly executables: Executables },
+  { spec, executables, remark }: {
+    readonly spec: JobSpec;
+    readonly executables: Executables;
+    readonly remark: (text: string) => void;
+  },
   reviewed: Verdict,
 ): Promise<Verdict> {
   const isShort = reviewed.type === "done" ? reviewed.isStoppedEarly : reviewed.type === "failed";
@@ -48,9 +55,16 @@ export async function keepFrames(
     reviewed;
   if (verdict.type !== "failed" && verdict.type !== "lost") return verdict;
   const { isShard, keptFrames } = runnerJobOf(spec);
-  if (isShard) return verdict.type === "failed" ? await passOn(folder, spec, verdict) : verdict;
   const isResumable = keptFrames?.(executables).kept === "always";
-  nameUnfinishedResults(folder, isResumable);
+  if (isShard && verdict.type === "failed") return await passOn(folder, spec, verdict);
+  if (!isShard) nameUnfinishedResults(folder, isResumable);
+  // A failure may yet count as a loss, if the worker is shutting down. A merge gets its shards again.
+  if (isResumable && !isMerge(spec)) {
+    const name = (isShard ? "" : PARTIAL_PREFIX) + FRAMES_CHECKPOINT_NAME;
+    await addRecords(folder, join(folder.output, name)).catch((error: unknown) =>
+      remark(`Another run would repeat the last frames: ${diskErrorMessage(error)}`)
+    );
+  }
   const hasFrames = verdict.type === "failed" && isResumable && hasRecords(folder);
   return hasFrames ? { ...verdict, hasFrames } : verdict;
 }
