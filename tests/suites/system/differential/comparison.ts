@@ -1,22 +1,22 @@
 /** Runs generated projects through sleap-nn directly and through sleap-rtc, and compares what happened. */
 
 import { existsSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { readdir, rm } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
 import { errorMessage } from "../../../../lib/base/error_message.ts";
-import { Lab } from "../../../../lib/demo/lab/lab.ts";
+import { Lab, type LabWorkerOptions } from "../../../../lib/demo/lab/lab.ts";
 import { Program } from "../../../../lib/demo/lab/program.ts";
 import { LOOPBACK } from "../../../../lib/demo/lab/site.ts";
 import { shellWords } from "../../../../lib/sleap/runner/exported_prediction.ts";
-import { ONE_RUN_NOTICE } from "../../../../lib/sleap/runner/stage_title.ts";
 import { pythonOf } from "../../../../lib/worker/trainer/trainer_python.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
 import { failedShortcuts } from "../harness/failed_shortcuts.ts";
 import { type Difference, DIFFERENCES } from "./differences.ts";
+import { Interrupter, planSchema, type Step } from "./interruptions.ts";
 
 const PROJECTS = program("projects.py");
 const RECORDINGS = program("recordings.py");
@@ -25,6 +25,7 @@ const DATA_SETS = program("data_sets.py");
 const TRAININGS = program("trainings.py");
 const UNFINISHED = program("unfinished.py");
 const IDENTITIES = program("identities.py");
+const INTERRUPTIONS = program("interruptions.py");
 const SUMMARY = program("summary.py");
 const WARM_PYTHON = program("warm_python.py");
 /** The project whose reference training gives the model for all predictions on numbered frames. */
@@ -33,6 +34,18 @@ const SHOWN_LINES_MAX = 12;
 /** Two seeds of every five run on the worker whose sleap-nn is behind a wrapper script. */
 const WRAPPED_REMAINDERS = [0, 3];
 const ENDING_COMMANDS = new Map([["is cancelled", "cancel"], ["is stopped", "stop"]]);
+/** After these, another run may continue from a checkpoint, which lacks the last frames. */
+const RUN_ENDINGS = ["shutdown", "power cut", "killed worker"];
+/** The inputs whose interruptions the summary counts. */
+const HARD_INPUTS = [
+  "labels",
+  "shards",
+  "batch",
+  "dropped frames",
+  "varying rate",
+  "damaged frames",
+];
+const WARNING_LINE = /sleap-rtc-warnings\S*\.txt exists$/;
 const HEADS = ["bottomup", "centroid", "centered_instance", "single_instance"] as const;
 
 const linesSchema = z.array(z.string());
@@ -99,26 +112,25 @@ export async function* compareProjects(
   // Under the tests' variable, a wrapper script that is not seen through would go unnoticed.
   const site = { ...LOOPBACK, within: () => ["env", "-u", "SLEAP_RTC_PLAIN_TRAINER"] };
   const lab = stack.adopt(await Lab.open(folder, "auto", bin, { site }), (lab) => lab.close());
-  const bench = new Bench(lab, movement, bin);
-  await Deno.mkdir(bench.path("mount"), { recursive: true });
+  const mount = join(folder, "project", "mount");
+  await Deno.mkdir(mount, { recursive: true });
   await Deno.mkdir(join(folder, "bin"));
   await Deno.copyFile(join(folder, "sleap-nn"), join(folder, "bin/sleap-nn"));
   await Deno.symlink(join(dirname(python), "../lib"), join(folder, "lib"));
   await writeWrapper(python, folder);
-  const workers = await lab.addWorkers(
-    Object.entries({ direct: "bin/sleap-nn", wrapped: "site/launch" }).map((
-      [name, executable],
-    ) => ({
-      name,
-      gpuMemoryMb: 0,
-      // The sandbox would hide the socket of the warm Python.
-      trainer: [
-        ...["--sleap-nn", join(folder, executable), "--untried", "--sandbox", "off"],
-        ...["--mount", `lab=${bench.path("mount")}`],
-      ],
-    })),
-  );
-  await lab.listed(workers, LONG_HANG_MS, new AbortController().signal);
+  const workers = Object.entries({ direct: "bin/sleap-nn", wrapped: "site/launch" }).map((
+    [name, executable],
+  ) => ({
+    name,
+    gpuMemoryMb: 0,
+    // The sandbox would hide the socket of the warm Python.
+    trainer: [
+      ...["--sleap-nn", join(folder, executable), "--untried", "--sandbox", "off"],
+      ...["--mount", `lab=${mount}`],
+    ],
+  }));
+  const bench = new Bench(lab, workers, { movement, bin });
+  await lab.listed(await lab.addWorkers(workers), LONG_HANG_MS, new AbortController().signal);
   for (const seed of seeds) {
     yield await bench.compare(seed).catch((error: unknown): Comparison => (
       { seed, outcome: "failed", traits: [], differences: [], detail: errorMessage(error) }
@@ -207,15 +219,25 @@ class Movement implements AsyncDisposable {
 
 class Bench {
   readonly #lab: Lab;
+  readonly #workers: readonly LabWorkerOptions[];
   readonly #movement: Movement;
   readonly #bin: string | undefined;
-  /** The worker of the current project. */
-  #worker: "direct" | "wrapped" = "direct";
+  /** The worker of the current project. An interrupted job names none, so that it can move. */
+  #worker: "direct" | "wrapped" | "any" = "direct";
 
-  constructor(lab: Lab, movement: Movement, bin: string | undefined) {
+  constructor(
+    lab: Lab,
+    workers: readonly LabWorkerOptions[],
+    { movement, bin }: { readonly movement: Movement; readonly bin: string | undefined },
+  ) {
     this.#lab = lab;
+    this.#workers = workers;
     this.#movement = movement;
     this.#bin = bin;
+  }
+
+  get #workerArgs(): string[] {
+    return this.#worker === "any" ? [] : ["--worker", this.#worker];
   }
 
   path(inner: string): string {
@@ -342,19 +364,68 @@ class Bench {
     const arranged = await this.#python([RECORDINGS, "arrange"], "reference");
     const differences = [...project.differences, ...differencesSchema.parse(JSON.parse(arranged))];
     const info = { seed, traits, differences };
-    const isDropIn = remote[0] === "sleap-nn";
-    const { code, output } = await this.#runRemotely(
-      [...remote, ...isDropIn ? models("-m") : [...models("--model"), "--worker", this.#worker]],
+    const { hasFailed, output, faults, mayLackExports } = await this.#runInterrupted(
+      [...remote, ...models(remote[0] === "sleap-nn" ? "-m" : "--model")],
+      info,
     );
-    if (code !== 0) return { ...info, outcome: "failed", detail: output };
+    if (hasFailed) return { ...info, outcome: "failed", detail: output };
     const wanted = await this.#summarize("reference");
     const got = await this.#summarize("laptop");
     const hasAnimals = wanted.some((line) => /\.slp \d+: video \d+ \[\(/.test(line));
     traits.push(hasAnimals ? "animals found" : "no animals found");
-    // Predicting in one run after all gives the right result, but hides what the shards did.
-    const mayUseOneRun = traits.includes("damaged frames");
-    if (output.includes(ONE_RUN_NOTICE) && !mayUseOneRun) got.push(ONE_RUN_NOTICE);
-    return { ...info, ...judge(wanted, got, output) };
+    const expected = mayLackExports ? withoutLostExports(wanted, got) : wanted;
+    return { ...info, ...judge(expected, [...faults, ...got], output) };
+  }
+
+  /** Runs a prediction with the seed's interruptions, and resumes it after a stop. Adds to `traits`. */
+  async #runInterrupted(args: string[], { seed, traits }: { seed: number; traits: string[] }) {
+    const plan = await this.#python([INTERRUPTIONS, "draw", String(seed), ...args]);
+    const { steps, is_long } = planSchema.parse(JSON.parse(plan));
+    const interrupter = new Interrupter(this.#lab, this.#workers, this.path("steps"));
+    if (steps.length > 0) this.#worker = "any";
+    const first = await this.#runRemotely(
+      [...args, ...args[0] === "track" ? this.#workerArgs : []],
+      "laptop",
+      (client) => interrupter.run(steps, client),
+    );
+    const { taken } = interrupter;
+    const has = (actions: readonly string[]) =>
+      taken.some(({ action }) => actions.includes(action));
+    const faults = linesSchema.parse(JSON.parse(await this.#python([INTERRUPTIONS, "check"])));
+    // The first step may leave no work in which the second could happen.
+    if (steps[0] && taken.length === 0) faults.push(`no moment came for ${nameOf(steps[0])}`);
+    const isBatch = traits.includes("batch");
+    const files = await readdir(this.path("laptop"), { recursive: true });
+    const isPartial = files.some((path) => path.endsWith("partial.predictions.slp"));
+    const isResumed = has(["stop"]) && (isPartial || isBatch);
+    const last = isResumed ? await this.#runRemotely([...args, "--resume"]) : first;
+    // The videos of a batch share their frame numbers.
+    const isRepeated = interrupter.repeatedFrames > 0 && !isBatch;
+    if (isRepeated && !has(RUN_ENDINGS)) {
+      faults.push(`${interrupter.repeatedFrames} frames were predicted twice`);
+    }
+    const facts = {
+      "long video": is_long,
+      "separate tracker": interrupter.wasFollowed,
+      "partial result resumed": isPartial,
+      "frames predicted twice": isRepeated,
+      [taken.map(({ action }) => action).join(", then ")]: taken.length > 0,
+    };
+    const inputs = taken.length > 0 ? HARD_INPUTS.filter((one) => traits.includes(one)) : [];
+    traits.push(
+      ...Object.keys(facts).filter((name) => facts[name]),
+      ...taken.map(nameOf),
+      ...inputs.map((input) => `interrupted: ${input}`),
+    );
+    const inExport = taken.filter(({ moment }) => moment === "the export").map((one) => one.action);
+    // A stopped batch lacks videos, and a crashed export fails its command.
+    const mayFail = (isBatch && isResumed) || inExport.includes("SIGSEGV");
+    return {
+      hasFailed: (first.code !== 0 && !mayFail) || (isResumed && last.code !== 0),
+      output: isResumed ? first.output + last.output : first.output,
+      faults,
+      mayLackExports: !isResumed && (inExport.includes("stop") || inExport.includes("SIGSEGV")),
+    };
   }
 
   async #generateRecordings(seed: number): Promise<Project> {
@@ -412,7 +483,7 @@ class Bench {
       args.push("-m", model, "--peak_threshold", "0", "-o", "results/predictions.slp");
       project.remote.push("--model", model, "--peak-threshold", "0");
     }
-    project.remote.push("--worker", this.#worker);
+    project.remote.push(...this.#workerArgs);
     return project;
   }
 
@@ -441,7 +512,7 @@ class Bench {
 
   /** Runs all commands of a project. The result, and the frames that were read, are the last one's. */
   async #runCommands({ earlier, remote, folder, said }: Project) {
-    const worker = ["--worker", this.#worker];
+    const worker = this.#workerArgs;
     for (const { args, ending } of earlier) {
       const command = ENDING_COMMANDS.get(ending);
       const whileRunning = command === undefined
@@ -502,7 +573,11 @@ class Bench {
     const PATH = folder + delimiter + Deno.env.get("PATH");
     const client = new Program({
       args,
-      env: { ...environment, PATH, SLEAP_RTC_OPTIONS: `--worker ${this.#worker}` },
+      env: {
+        ...environment,
+        PATH,
+        SLEAP_RTC_OPTIONS: this.#workerArgs.join(" "),
+      },
       cwd: this.path(cwd),
       bin: this.#bin,
     });
@@ -538,13 +613,29 @@ class Bench {
   }
 }
 
+function nameOf({ action, moment }: Step): string {
+  return `${action} in ${moment}`;
+}
+
+/** An export that is stopped or crashes is left out, as may be the later ones, with a warning. */
+function withoutLostExports(wanted: readonly string[], got: readonly string[]): string[] {
+  const lost = wanted.filter((line) => /\.(csv|h5|nwb) exists$/.test(line) && !got.includes(line))
+    .map((line) => line.slice(0, -"exists".length));
+  const warnings = got.filter((line) => WARNING_LINE.test(line));
+  if (lost.length === 0 || warnings.length === 0) return [...wanted];
+  const kept = wanted.filter((line) => !lost.some((name) => line.startsWith(name)));
+  return [...kept, ...warnings.filter((line) => !wanted.includes(line))];
+}
+
 function judge(
   wanted: readonly string[],
   got: readonly string[],
   output: string,
 ): Pick<Comparison, "outcome" | "detail"> {
   const unopened = got.filter((line) => line.includes("in movement: cannot be opened"));
-  if (wanted.join("\n") === got.join("\n") && unopened.length === 0) return { outcome: "same" };
+  if (wanted.toSorted().join("\n") === got.toSorted().join("\n") && unopened.length === 0) {
+    return { outcome: "same" };
+  }
   const only = (lines: readonly string[], others: readonly string[]) =>
     lines.filter((line) => !others.includes(line)).slice(0, SHOWN_LINES_MAX);
   const detail = [

@@ -22,14 +22,17 @@ if (!sleapNn || !movementPython || !isValid) {
 }
 const seeds = Array.from({ length: count }, (_, index) => first + index * step).values();
 const counts = { same: 0, refused: 0, different: 0, failed: 0 };
+const traits = new Map<string, number>();
 const options = { sleapNn, movementPython, bin: BIN };
 const labs = Math.min(availableParallelism(), Math.ceil(count / PROJECTS_PER_LAB_MIN));
 await Promise.all(Array.from({ length: labs }, async () => {
   for await (const { detail, ...comparison } of compareProjects(seeds, options)) {
     counts[comparison.outcome]++;
+    for (const trait of new Set(comparison.traits)) traits.set(trait, (traits.get(trait) ?? 0) + 1);
     io.out(JSON.stringify(comparison));
     if (detail !== undefined) io.err(detail);
   }
 }));
-io.out(JSON.stringify({ projects: count, ...counts }));
+const drawn = Object.fromEntries([...traits].toSorted());
+io.out(JSON.stringify({ projects: count, ...counts, traits: drawn }));
 Deno.exit(counts.different + counts.failed === 0 ? 0 : 1);

@@ -56,6 +56,8 @@ DELAYED_FRAMES = 2
 INDEXED = ["h264.mp4", "h264.mov", "mpeg4.avi"]
 # One seed in so many has damaged videos. The draws of the others do not depend on that.
 DAMAGED_EVERY = 5
+# The file that tells `warm_python.py` of such a project.
+HAS_DAMAGE = "has_damage"
 TIMINGS = ["even"] * 3 + ["dropped frames"] * 3 + ["sound", "varying rate"]
 PRESENCES = ["both stay"] * 3 + ["both leave", "one leaves", "empty stretch", "empty arena"]
 STEMS = ["trial"] * 3 + ["cage 2.top", "果蝇 é"]
@@ -232,6 +234,7 @@ class Job:
         lost: list[int] = []
         if self.has_damage:
             self.traits.add("damaged frames")
+            Path(HAS_DAMAGE).touch()
             self.damaged[path], lost = damage(Path("reference", path), self.chance)
         return Recording(path, length, timing == "even", lost)
 
@@ -328,6 +331,8 @@ class Job:
         self.predict(self.track(video.path, "out/predictions.slp", args, exports), video, frames)
         can_shard = route == "shards" and "list" not in self.traits
         shards = str(self.chance.randint(2, 3)) if can_shard else "off"
+        if not can_shard:
+            self.traits.discard("shards")
         self.remote = ["track", video.path, "--output", "out", "--shards", shards]
         self.remote += [*dashed(args), *frame_args(frames), *repeated("--export", exports)]
 
@@ -380,7 +385,7 @@ class Job:
                     labels.append(sio.LabeledFrame(video, frame, [instance]))
                 if len(labels.videos) == 1 or self.chance.random() < 0.7:
                     labels.suggestions += [
-                        sio.SuggestionFrame(video, first + n) for n in (3, 4, 11)
+                        sio.SuggestionFrame(video, first + n) for n in (*range(1, 10), 11)
                     ]
             labels.save("labels.slp", embed=False, verbose=False)
         index = self.chance.randrange(len(videos))
@@ -388,7 +393,7 @@ class Job:
             "suggested frames": ("--only_suggested_frames", "--only suggested"),
             "user frames": ("--only_labeled_frames", "--only user"),
             "video of labels": (f"--video_index {index}", f"--video-index {index}"),
-        }[self.pick(["suggested frames", "user frames", "video of labels"])]
+        }[self.pick(["suggested frames"] * 2 + ["user frames", "video of labels"])]
         # Labelled and suggested frames are the pictures that SLEAP shows, as with sleap-nn alone.
         exact = videos[index] if "video of labels" in self.traits else None
         frames, args = self.selection(exact) if exact else None, self.options()
@@ -443,7 +448,7 @@ def generate(seed: int) -> dict[str, Any]:
     if source == "numbered pictures":
         job.pictures()
     else:
-        kinds[job.pick(["one video", "one video", "batch", *["labels"] * (not has_damage)])]()
+        kinds[job.pick(["one video", "one video", "batch", *["labels"] * 2 * (not has_damage)])]()
     return job.finish()
 
 

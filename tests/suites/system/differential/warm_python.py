@@ -3,7 +3,8 @@
 `serve FOLDER` starts that process. `run FOLDER ARGS...` behaves like `python ARGS...`.
 Every frame that a sleap-nn command decodes is appended to FOLDER/reads, or for a project of
 `trainings.py` every sample of its data sets. The variable READING makes a command read as the manual
-says that workers do. A training whose run name begins with `crashed-` fails in its second epoch.
+says that workers do. A training whose run name begins with `crashed-` fails in its second epoch,
+and a worker's prediction waits at the moments of `interruptions.py`.
 """
 
 import contextlib
@@ -27,6 +28,7 @@ PRELOADED = [
     "data_sets",
     "imageio.plugins.ffmpeg",
     "imageio.plugins.pillow",
+    "interruptions",
     "pandas",
     "projects",
     "pynwb",
@@ -46,14 +48,33 @@ PRELOADED = [
 ]
 WORKER_PYTHON = Path(__file__).parents[4] / "lib/sleap/python"
 CRASHING_RUN = re.compile(r"run_name=\W?crashed-")
+WORKER_PROGRAM = re.compile(r"sleap_rtc_worker\.programs\.(\w+) import")
 
 
 def run(folder: Path, args: list[str]) -> int:
+    """Passes signals on to the fork's group, and ends as the fork does."""
+    # The worker's client imports nothing slow.
+    if args[0] == "-Sc":
+        os.execv(sys.executable, [sys.executable, *args])
     with socket.socket(socket.AF_UNIX) as link:
         link.connect(str(folder / "socket"))
         socket.send_fds(link, [b"."], [0, 1, 2])
         link.sendall(json.dumps([args, os.getcwd(), dict(os.environ)]).encode() + b"\n")
-        return int(link.recv(8) or 1)
+        answers = link.makefile()
+        program = int(answers.readline())
+
+        def forward(number: int, _frame: object) -> None:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(program, number)
+
+        for number in signal.SIGINT, signal.SIGTERM:
+            signal.signal(number, forward)
+        code = int(answers.readline() or 1)
+    if code < 0:
+        if code != -signal.SIGKILL:
+            signal.signal(-code, signal.SIG_DFL)
+        signal.raise_signal(-code)
+    return code
 
 
 def reap(_number: int, _frame: object) -> None:
@@ -99,15 +120,23 @@ def execute(link: socket.socket, folder: Path) -> int:
     for target, descriptor in enumerate(socket.recv_fds(link, 1, 3)[1]):
         os.dup2(descriptor, target)
     args, cwd, environment = json.loads(link.makefile().readline())
+    os.setpgid(0, 0)
+    link.sendall(f"{os.getpid()}\n".encode())
     os.chdir(cwd)
     os.environ.update(environment)
-    sys.argv = ["-c", *args[2:]] if args[0] in ("-c", "-Sc") else args
+    sys.argv = ["-c", *args[2:]] if args[0] == "-c" else args
+    program = WORKER_PROGRAM.findall(args[1]) if args[0] == "-c" else []
+    if program in (["predict"], ["export_predictions"], ["warm_server"]):
+        from interruptions import watch_predictions
+
+        watch_predictions(folder / "project")
     # A program that is a file of the job precedes the command.
-    if {"train", "predict", "track"} & set(sys.argv[1:3]):
+    if program == ["predict"] or {"train", "predict", "track"} & set(sys.argv[1:3]):
         from trainings import RECORDS_SAMPLES
 
         record = record_samples if (folder / "project" / RECORDS_SAMPLES).exists() else record_reads
         record(folder / "reads")
+    round_alike_if_damaged(folder / "project")
     if any(CRASHING_RUN.search(arg) for arg in sys.argv):
         crash_in_second_epoch()
     if "READING" in environment and "train" in sys.argv[1:3]:
@@ -115,7 +144,7 @@ def execute(link: socket.socket, folder: Path) -> int:
     if environment.get("READING", "plain") != "plain":
         read_from_start(is_complete=environment["READING"] == "exact and complete")
     try:
-        if args[0] in ("-c", "-Sc"):
+        if args[0] == "-c":
             exec(args[1], {"__name__": "__main__"})  # noqa: S102 - this is `python -c`
         else:
             runpy.run_path(args[0], run_name="__main__")
@@ -131,6 +160,20 @@ def execute(link: socket.socket, folder: Path) -> int:
         sys.stdout.flush()
         sys.stderr.flush()
     return 0
+
+
+def round_alike_if_damaged(project: Path) -> None:
+    """Makes the last bit of a score independent of its batch's size, by which PyTorch picks a library.
+
+    A damaged frame leaves a gap in a worker's batch. sleap-nn gets only the sound frames, and so
+    forms other batches.
+    """
+    import torch
+    from recordings import HAS_DAMAGE
+
+    if (project / HAS_DAMAGE).exists():
+        torch.backends.mkldnn.enabled = False
+        torch.backends.nnpack.set_flags(False)
 
 
 def save_as_workers_do() -> None:
@@ -181,16 +224,23 @@ def record_reads(log: Path) -> None:
     import sleap_io as sio
     from projects import identify
 
-    read = sio.Video.__getitem__
+    def record(owner: Any, name: str) -> None:
+        read = getattr(owner, name)
 
-    def recording(video: Any, index: Any) -> Any:
-        frames = read(video, index)
-        with log.open("a") as file:
-            for frame in frames if frames.ndim == 4 else [frames]:
-                print(identify(frame), file=file)
-        return frames
+        def recording(reader: Any, index: Any) -> Any:
+            result = read(reader, index)
+            if (frames := getattr(result, "pixels", result)) is not None:
+                with log.open("a") as file:
+                    for frame in frames if frames.ndim == 4 else [frames]:
+                        print(identify(frame), file=file)
+            return result
 
-    sio.Video.__getitem__ = recording
+        setattr(owner, name, recording)
+
+    record(sio.Video, "__getitem__")
+    # A worker's prediction reads the frames that it counts without sleap-io.
+    if pictures := sys.modules.get("sleap_rtc_worker.prediction.pictures"):
+        record(pictures.CountedPictures, "read")
 
 
 def record_samples(log: Path) -> None:
