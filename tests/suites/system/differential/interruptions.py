@@ -63,7 +63,7 @@ def draw(seed: int, args: list[str]) -> dict[str, Any]:
         *["the export"] * 2 * any(Path("reference").rglob("*.nwb")),
     ]
     frames = min(map(len, results_in(Path("reference")).values()))
-    steps = []
+    steps: list[dict[str, Any]] = []
     for action in actions:
         # A pair begins early enough for its second step to have a moment.
         is_early = len(actions) == 2 and not steps
