@@ -516,6 +516,15 @@ def remove_padding(analysis: Path, times: dict[str, list[float]]) -> bool:
     return True
 
 
+def save_table(labels: Any, video: Any, table: Path) -> None:
+    """A table without poses has its column names if another video has tracks. sleap-io writes none."""
+    sio.save_csv(labels, str(table), video=video)
+    if labels.tracks and not table.read_text().strip():
+        posed = next(frame.video for frame in labels if frame.instances)
+        sio.save_csv(labels, str(table), video=posed)
+        table.write_text(table.read_text().splitlines(keepends=True)[0])
+
+
 def stem_of(video: Any) -> str:
     return Path(video.filename[0] if isinstance(video.filename, list) else video.filename).stem
 
@@ -538,7 +547,7 @@ def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Pat
             is_written = video in shown or len(labels.videos) == 1
             table = written.with_suffix(f".{index}.csv")
             if is_written:
-                sio.save_csv(labels, str(table), video=video)
+                save_table(labels, video, table)
             yield part + ENDINGS["csv"], table if is_written else None
     if "nwb" in formats:
         frames = [frame for frame in labels if frame.instances]
