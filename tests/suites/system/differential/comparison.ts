@@ -401,7 +401,9 @@ class Bench {
     const last = isResumed ? await this.#runRemotely([...args, "--resume"]) : first;
     // The videos of a batch share their frame numbers.
     const isRepeated = interrupter.repeatedFrames > 0 && !isBatch;
-    if (isRepeated && !has(RUN_ENDINGS)) {
+    // A merge cannot use the shards that begin with a damaged frame.
+    const mayNotJoin = traits.includes("shards") && traits.includes("damaged frames");
+    if (isRepeated && !has(RUN_ENDINGS) && !mayNotJoin) {
       faults.push(`${interrupter.repeatedFrames} frames were predicted twice`);
     }
     const facts = {
@@ -424,7 +426,10 @@ class Bench {
       hasFailed: (first.code !== 0 && !mayFail) || (isResumed && last.code !== 0),
       output: isResumed ? first.output + last.output : first.output,
       faults,
-      mayLackExports: !isResumed && (inExport.includes("stop") || inExport.includes("SIGSEGV")),
+      // A stop may find another video of a batch exporting, and `--resume` skips that video.
+      mayLackExports: isResumed
+        ? isBatch
+        : inExport.includes("stop") || inExport.includes("SIGSEGV"),
     };
   }
 
