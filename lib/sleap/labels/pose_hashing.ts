@@ -7,6 +7,7 @@
 
 import { createHash } from "node:crypto";
 import type { File } from "h5wasm/node";
+import { isPose, USER_INSTANCE } from "./core/pose_columns.ts";
 import {
   DIFFERING_RANGES_MAX,
   type PoseDifference,
@@ -14,6 +15,7 @@ import {
   SAMPLED_POSES,
 } from "./core/pose_signature.ts";
 import { reviewMarkSchema } from "./review/review_source.ts";
+import { requireOrderedRanges } from "./training_package/frame_ranges.ts";
 import { damaged } from "./training_package/hdf5_number.ts";
 import { LabelTable, rowsOf } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
@@ -30,8 +32,6 @@ const POSE = {
   point_id_end: 4,
 } as const;
 const POINT = { x: 0, y: 1, visible: 2 } as const;
-/** The `instance_type` of a pose that a person has labelled. */
-const LABELLED = 0;
 const OTHER_TABLES = ["masks", "bboxes", "centroids"];
 /** A tracker without a limit may start this many tracks in a long video. */
 const TRACKS_MAX = 1_000_000;
@@ -106,6 +106,7 @@ interface HashedPose {
 }
 
 function forEachPose(file: File, take: (pose: HashedPose) => void): void {
+  requireOrderedRanges(file);
   const poses = new RowCursor(file, "instances", Object.keys(POSE));
   const labelled = new RowCursor(file, "points", Object.keys(POINT));
   const predicted = new RowCursor(file, "pred_points", Object.keys(POINT));
@@ -117,7 +118,8 @@ function forEachPose(file: File, take: (pose: HashedPose) => void): void {
     for (let pose = start; pose < end; pose++) {
       poses.seek(pose);
       const type = poses.value(POSE.instance_type);
-      const points = type === LABELLED ? labelled : predicted;
+      if (!isPose(type)) continue;
+      const points = type === USER_INSTANCE ? labelled : predicted;
       let low = mix(1, frame);
       let high = mix(2, frame);
       let isEmpty = true;

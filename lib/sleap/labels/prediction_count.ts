@@ -132,7 +132,7 @@ function missingPartsIn(file: File, skeletons: readonly (readonly string[])[]): 
       from += xs.length;
       [xs = [], visibles = []] = slice.value;
     }
-    return visibles[point - from] === 1 && Number.isFinite(xs[point - from]);
+    return visibles[point - from] !== 0 && Number.isFinite(xs[point - from]);
   };
   for (
     const [kinds = [], ids = [], starts = []] of instances.slices(

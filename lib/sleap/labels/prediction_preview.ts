@@ -1,6 +1,7 @@
 /** Reads an overview of a predictions file of any length, and the poses that SLEAP shows in some frames. */
 
 import type { File } from "h5wasm/node";
+import { isPose, USER_INSTANCE } from "./core/pose_columns.ts";
 import type { PoseRange, PoseWindow, PredictionPreview } from "./preview_schema.ts";
 import { PresenceTimeline } from "./presence_timeline.ts";
 import { shownPoses, type StoredPose } from "./shown_poses.ts";
@@ -26,8 +27,7 @@ const STORED_POSES_MAX = 100_000;
 const WINDOW_FRAMES_MAX = 500;
 const WINDOW_POINTS = 50_000;
 
-/** The `instance_type` of a user label. The types index the tables of their points. */
-const LABELLED = 0;
+/** The values of `instance_type` index the tables of their points. */
 const POINT_TABLES = ["points", "pred_points"];
 const POSE_COLUMNS = [
   "frame_id",
@@ -120,10 +120,10 @@ function* shownFrames(file: File, rows: Rows): Generator<[id: number, poses: rea
         poses = [];
       }
       frameId = frameIds[row] ?? NaN;
-      if (poses.length === STORED_POSES_MAX) continue;
+      if (poses.length === STORED_POSES_MAX || !isPose(types?.[row])) continue;
       poses.push({
         id,
-        isLabel: types?.[row] === LABELLED,
+        isLabel: types?.[row] === USER_INSTANCE,
         track: tracks?.[row] ?? -1,
         source: sources?.[row] ?? -1,
         skeleton: skeletons?.[row] ?? 0,
@@ -163,7 +163,7 @@ export function readPoses(path: string, { video, from, to }: PoseRange): Promise
     }
     const all = [...frames.values()].flatMap(({ poses }) => poses);
     const [labelled, predicted] = POINT_TABLES.map((name, type) => {
-      const own = all.filter(({ isLabel }) => isLabel === (type === LABELLED));
+      const own = all.filter(({ isLabel }) => isLabel === (type === USER_INSTANCE));
       return pointsIn(file, name, own.flatMap(pointIds));
     });
     return {
@@ -198,7 +198,7 @@ function pointsIn(
   const rows = rowsBetween(file, table, [first, last + 1], ["x", "y", "visible"]);
   let id = Math.max(0, first);
   for (const [x = NaN, y = NaN, isVisible] of rows) {
-    if (wanted.has(id) && isVisible === 1 && Number.isFinite(x + y)) {
+    if (wanted.has(id) && isVisible !== 0 && Number.isFinite(x + y)) {
       points.set(id, [Math.round(100 * x) / 100, Math.round(100 * y) / 100]);
     }
     id++;

@@ -3,12 +3,15 @@
 import { createHash } from "node:crypto";
 import { chmod } from "node:fs/promises";
 import type { File } from "h5wasm/node";
+import { PREDICTED_INSTANCE } from "../core/pose_columns.ts";
 import {
   DRAWN,
   drawnFrames,
   frameKey,
   frameOfKey,
+  instancesBefore,
   NEGATIVE,
+  negativeFrames,
   videoIndexMapper,
 } from "../training_package/label_count.ts";
 import { LabelTable, rowsOf } from "../training_package/label_table.ts";
@@ -19,6 +22,8 @@ import { videosIn } from "../training_package/video_list.ts";
 import type { DataFrame } from "./core/label_choice.ts";
 
 const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
+/** An `instance_type` that is neither a label nor a prediction, and fits any numeric column. */
+const SKIPPED_INSTANCE = 127;
 
 export interface LabelledFrame extends Omit<DataFrame, "file" | "picture"> {
   /** Its row in the table of frames. Absent if it has only masks, boxes, centroids or regions. */
@@ -46,10 +51,9 @@ export function labelledFrames(file: File, path: string, withPredicted: boolean)
   const posesAt = userPoseReader(file);
   const tracks = trackNames(file);
   const drawn = drawnFrames(file);
-  const negative = new Set(
-    rowsOf(LabelTable.open(file, NEGATIVE.table), NEGATIVE.columns)
-      .map(([id = 0, frame = 0]) => frameKey(id, frame)),
-  );
+  const negative = new Set(negativeFrames(file).map(({ id, frame }) => frameKey(id, frame)));
+  const instances = withPredicted ? LabelTable.open(file, "instances") : undefined;
+  const predictionsBefore = instances ? instancesBefore(instances, PREDICTED_INSTANCE) : () => 0;
   const frames: LabelledFrame[] = [];
   let row = -1;
   for (const [id = 0, frame = 0, start = 0, end = 0] of rowsOf(table, FRAME_COLUMNS)) {
@@ -60,7 +64,7 @@ export function labelledFrames(file: File, path: string, withPredicted: boolean)
     const isUnlabelled = own.length === 0 && !isDrawn;
     const isNegative = isUnlabelled && negative.has(frameKey(id, frame));
     const isPredicted = isUnlabelled && !isNegative;
-    if (isPredicted && !(withPredicted && end > start)) continue;
+    if (isPredicted && predictionsBefore(end) <= predictionsBefore(start)) continue;
     const text = own.length === 0 || isDrawn ? undefined : own.toSorted().join(";");
     frames.push({ video, frame, row, poses: text, animals: own.length, isPredicted, isNegative });
   }
@@ -98,16 +102,32 @@ export async function copyWithoutFrames(
   const keys = new Set(removed.map(keyOf)).difference(new Set(kept.map(keyOf)));
   await withLabelsFile(target, "a", (file) => {
     const videoAt = videoMapper(file, source);
-    LabelTable.open(file, "frames")?.rewrite(
-      "instance_id_end",
-      ["instance_id_start"],
-      ([start], row) => rows.has(row) ? start : undefined,
-    );
+    const isGone = ([id = 0, frame = 0]: readonly number[]) =>
+      keys.has(frameKey(videoAt(id), frame));
+    const frames = LabelTable.open(file, "frames");
+    const instances = LabelTable.open(file, "instances");
+    if (frames?.isColumnar && instances?.isColumnar) {
+      // Format 3 requires each instance to stay in its frame's range, but skips an unknown type.
+      instances.rewrite(
+        "instance_type",
+        ["frame_id"],
+        ([row]) => rows.has(row) ? SKIPPED_INSTANCE : undefined,
+      );
+    } else {
+      frames?.rewrite(
+        "instance_id_end",
+        ["instance_id_start"],
+        ([start], row) => rows.has(row) ? start : undefined,
+      );
+    }
+    if (frames?.has("is_negative")) {
+      frames.rewrite("is_negative", ["video", "frame_idx"], (row) => isGone(row) ? 0 : undefined);
+    }
     // Neither of these numbers is a frame.
     LabelTable.open(file, NEGATIVE.table)?.rewrite(
       "frame_idx",
       NEGATIVE.columns,
-      ([id = 0, frame = 0]) => keys.has(frameKey(videoAt(id), frame)) ? 2 ** 32 - 1 : undefined,
+      (row) => isGone(row) ? 2 ** 32 - 1 : undefined,
     );
     for (const name of DRAWN) {
       LabelTable.open(file, name)?.rewrite(

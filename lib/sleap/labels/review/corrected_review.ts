@@ -1,5 +1,6 @@
 /** Reads whether labels are a project that `review` has written, and which frames are half corrected. */
 
+import { isPose, PREDICTED_INSTANCE } from "../core/pose_columns.ts";
 import { videoIndexMapper } from "../training_package/label_count.ts";
 import { LabelTable, rowsOf } from "../training_package/label_table.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
@@ -9,7 +10,6 @@ import { type FramePoses, halfCorrected } from "./core/half_correction.ts";
 import { reviewMarkSchema } from "./review_source.ts";
 
 const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
-const PREDICTED_TYPE = 1;
 
 /** How far the predictions of a labels file have been corrected. */
 export interface Corrections {
@@ -30,7 +30,7 @@ export async function readCorrections(path: string): Promise<Corrections> {
     const kinds = poseKinds(poses);
     const frames: (FramePoses & { readonly id: number; readonly frame: number })[] = [];
     for (const [id = 0, frame = 0, start = 0, end = 0] of rowsOf(table, FRAME_COLUMNS)) {
-      const own = kinds.slice(start, end);
+      const own = kinds.slice(start, end).filter((kind) => kind !== "skipped");
       const predicted = own.filter((kind) => kind === "predicted").length;
       const corrected = own.filter((kind) => kind === "corrected").length;
       const labelled = own.length - predicted;
@@ -47,9 +47,10 @@ export async function readCorrections(path: string): Promise<Corrections> {
   });
 }
 
-function poseKinds(poses: LabelTable): ("predicted" | "corrected" | "drawn")[] {
+function poseKinds(poses: LabelTable): ("predicted" | "corrected" | "drawn" | "skipped")[] {
   return Array.from(rowsOf(poses, ["instance_type", "from_predicted"]), ([type, source = -1]) => {
-    if (type === PREDICTED_TYPE) return "predicted";
+    if (!isPose(type)) return "skipped";
+    if (type === PREDICTED_INSTANCE) return "predicted";
     return source >= 0 ? "corrected" : "drawn";
   });
 }

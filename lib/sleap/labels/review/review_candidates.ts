@@ -1,6 +1,7 @@
 /** Finds the frames worth correcting in a predictions file of any length, in constant memory. */
 
 import type { File } from "h5wasm/node";
+import { isPose, USER_INSTANCE } from "../core/pose_columns.ts";
 import { weightedMedian } from "../prediction_summary.ts";
 import { videoIndexMapper } from "../training_package/label_count.ts";
 import { LabelTable } from "../training_package/label_table.ts";
@@ -130,7 +131,7 @@ function poseReader(
   const finite = (score = 0) => Number.isFinite(score) ? score : 0;
   const pointAt = (row: number): ReviewPose["points"][number] => {
     const [x = NaN, y = NaN, isVisible, score] = points.at(row) ?? [];
-    return isVisible === 1 && Number.isFinite(x + y) ? [x, y, finite(score)] : null;
+    return isVisible !== 0 && Number.isFinite(x + y) ? [x, y, finite(score)] : null;
   };
   return (start, end) => {
     if (end - start > ANIMALS_MAX) return undefined;
@@ -138,7 +139,8 @@ function poseReader(
     for (let row = start; row < end; row++) {
       const [type, skeleton = 0, track = -1, score, first = 0] = instances.at(row) ?? [];
       const names = parts[skeleton];
-      if (type !== 1 || names === undefined) return undefined;
+      if (type === undefined || type === USER_INSTANCE || names === undefined) return undefined;
+      if (!isPose(type)) continue;
       const found = names.map((_, part) => pointAt(first + part));
       animals.push({ skeleton, track: tracks[track], score: finite(score), points: found });
     }

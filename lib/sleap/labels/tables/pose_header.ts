@@ -1,20 +1,20 @@
 /** Reads everything but the poses that the tables of a pose file need, as sleap-io reads it. */
 
-import { Dataset, type File, Group } from "h5wasm/node";
+import { Dataset, type File } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../../protocol/decoding/decode.ts";
 import type { VideoCrop } from "../core/video_crop.ts";
 import { storedProvenance } from "../stored_provenance.ts";
-import { stringAttribute, textsIn } from "../training_package/label_texts.ts";
+import { textsIn } from "../training_package/label_texts.ts";
 import { LabelsRefused } from "../training_package/refusal.ts";
+import { readSkeletons } from "../training_package/skeleton_list.ts";
+import { slpFormat } from "../training_package/slp_format.ts";
 import { videoCrops } from "../training_package/video_crops.ts";
 import { relinkedEntries, videosIn, videoTexts } from "../training_package/video_list.ts";
 import { jsonMembers, jsonObject, mapStrings, pythonJson } from "./core/python_text.ts";
-import { decodeSkeletons, type Skeleton } from "./core/stored_skeleton.ts";
+import type { Skeleton } from "./core/stored_skeleton.ts";
 import { sleapIoVideoName } from "./core/video_name.ts";
 
-/** The first version of the `.slp` format that may store poses differently. */
-const FORMAT_LIMIT = 3;
 /** Higher: untrusted labels use more memory; lower: a badly fragmented tracking fails. */
 const TRACKS_MAX = 1_000_000;
 
@@ -55,17 +55,13 @@ export interface TableNames {
 
 /**
  * @param path The file's absolute path, with forward slashes.
- * @throws {LabelsRefused} If it is no pose file, or has a later format.
+ * @throws {LabelsRefused} If it is no pose file.
  */
 export function readPoseHeader(file: File, path: string, names: TableNames): PoseHeader {
-  const group = file.get("metadata");
-  if (!(group instanceof Group)) throw invalid(path, "metadata");
-  const format = Number(group.attrs["format_id"]?.value);
-  if (Number.isNaN(format)) throw invalid(path, "format version");
-  if (format >= FORMAT_LIMIT) {
-    throw new LabelsRefused(`${path} has the newer SLEAP format ${format}. Upgrade sleap-rtc.`);
-  }
-  const skeletons = decodeSkeletons(jsonMembers(stringAttribute(group, "json") ?? ""));
+  if (!file.keys().includes("metadata")) throw invalid(path, "metadata");
+  const format = slpFormat(file);
+  if (format === undefined) throw invalid(path, "format version");
+  const skeletons = readSkeletons(file);
   if (skeletons?.every(({ parts }) => new Set(parts).size === parts.length) !== true) {
     throw invalid(path, "skeleton");
   }

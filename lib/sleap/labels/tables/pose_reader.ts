@@ -1,7 +1,9 @@
 /** Reads the poses that SLEAP shows in each video of a file, in the order of their frames. */
 
 import type { File } from "h5wasm/node";
+import { isPose, USER_INSTANCE } from "../core/pose_columns.ts";
 import { shownInPlace, type StoredPose } from "../shown_poses.ts";
+import { requireOrderedRanges } from "../training_package/frame_ranges.ts";
 import { damaged } from "../training_package/hdf5_number.ts";
 import { frameKey, frameOfKey, videoIndexMapper } from "../training_package/label_count.ts";
 import { LabelTable } from "../training_package/label_table.ts";
@@ -12,8 +14,6 @@ import { POINT_VALUES, type TablePose, type TableShape } from "./core/table_pose
 import { NO_TRACK, TrackSurvey } from "./core/track_layout.ts";
 import type { PoseHeader, TableVideo } from "./pose_header.ts";
 
-/** The `instance_type` of a person's label. */
-const LABEL = 0;
 /** Earlier formats measure from a pixel's corner, and not from its centre. */
 const FORMAT_WITH_CENTRES = 1.1;
 const FORMAT_WITH_TRACKING_SCORES = 1.2;
@@ -70,6 +70,7 @@ export class PoseReader {
   constructor(file: File, header: PoseHeader) {
     this.header = header;
     this.#hasTrackingScores = header.format >= FORMAT_WITH_TRACKING_SCORES;
+    requireOrderedRanges(file);
     this.#frameRows = frameRows(file, header.videos);
     this.#frames = new RowCursor(file, "frames", Object.keys(FRAME));
     const columns = Object.keys(POSE).slice(0, this.#hasTrackingScores ? undefined : -1);
@@ -140,16 +141,19 @@ export class PoseReader {
     const poses: PoseRow[] = [];
     const end = this.#frames.value(FRAME.instance_id_end);
     for (let at = this.#frames.value(FRAME.instance_id_start); at < end; at++) {
-      poses.push(this.#readPose(at));
+      const pose = this.#readPose(at);
+      if (pose !== undefined) poses.push(pose);
     }
     const frame = this.#frames.value(FRAME.frame_idx);
     return { frame, poses: shownInPlace(poses), isRepeated: false };
   }
 
-  #readPose(row: number): PoseRow {
+  #readPose(row: number): PoseRow | undefined {
     const { skeletons, tracks } = this.header;
     const cursor = this.#poses;
     cursor.seek(row);
+    const type = cursor.value(POSE.instance_type);
+    if (!isPose(type)) return undefined;
     const skeleton = cursor.value(POSE.skeleton);
     const firstPoint = cursor.value(POSE.point_id_start);
     if (cursor.value(POSE.point_id_end) - firstPoint !== skeletons[skeleton]?.parts.length) {
@@ -159,7 +163,7 @@ export class PoseReader {
     if (track !== NO_TRACK && tracks[track] === undefined) {
       throw damaged("a pose has a track that is not listed");
     }
-    const isLabel = cursor.value(POSE.instance_type) === LABEL;
+    const isLabel = type === USER_INSTANCE;
     return {
       id: cursor.value(POSE.instance_id),
       isLabel,

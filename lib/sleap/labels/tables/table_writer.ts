@@ -4,10 +4,11 @@
  */
 
 import { resolve } from "node:path";
-import { Dataset, type File, Group } from "h5wasm/node";
+import type { File } from "h5wasm/node";
 import { errorMessage } from "../../../base/error_message.ts";
 import { withSlashes } from "../../../os/platform/paths.ts";
 import type { PhaseCount } from "../../../protocol/job/progress.ts";
+import { hasRows } from "../training_package/label_table.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { AnalysisFile } from "./analysis_file.ts";
 import { CsvFile } from "./csv_file.ts";
@@ -117,14 +118,6 @@ export class TableWriter {
 
 function portable(path: string): string {
   return withSlashes(resolve(path));
-}
-
-/** A table is a dataset, or a group with one dataset for each column. */
-function hasRows(file: File, name: string): boolean {
-  const table = file.keys().includes(name) ? file.get(name) : null;
-  const [first] = table instanceof Group ? table.keys() : [];
-  const column = first === undefined ? table : file.get(`${name}/${first}`);
-  return column instanceof Dataset && column.shape?.[0] !== 0;
 }
 
 /** Runs `work` on the table at `path`, so that its failure is not blamed on the pose file. */

@@ -4,12 +4,12 @@
  */
 
 import type { File } from "h5wasm/node";
-import { LabelTable } from "./label_table.ts";
+import { PREDICTED_INSTANCE, USER_INSTANCE } from "../core/pose_columns.ts";
+import { LabelTable, rowsOf } from "./label_table.ts";
 import { TEXTS_MAX } from "./label_texts.ts";
 import { LabelsRefused } from "./refusal.ts";
-import { USER_INSTANCE } from "./user_poses.ts";
 
-/** The frames that a person has marked as showing no animal. */
+/** Where formats before 3 list the frames that a person has marked as showing no animal. */
 export const NEGATIVE = { table: "negative_frames", columns: ["video_id", "frame_idx"] };
 /** The annotation tables other than poses. */
 export const DRAWN = ["masks", "bboxes", "centroids", "rois"] as const;
@@ -60,17 +60,20 @@ export function countLabels(
     throw new LabelsRefused(`The labels have frames from more than ${TEXTS_MAX} videos`);
   };
   for (const key of drawn) add(frameOfKey(key).video);
-  const before = userInstancesBefore(instances);
+  const usersBefore = instancesBefore(instances, USER_INSTANCE);
+  const predictionsBefore = instancesBefore(instances, PREDICTED_INSTANCE);
   if (frames.rows > 0) {
     const indexOf = videoIndexMapper(frames, datasets);
     const columns = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
     for (const [videos, indices, starts, ends] of frames.slices(...columns)) {
       videos?.forEach((video, row) => {
-        const users = (before[ends?.[row] ?? 0] ?? 0) - (before[starts?.[row] ?? 0] ?? 0);
+        const start = starts?.[row] ?? 0;
+        const end = ends?.[row] ?? 0;
+        const users = usersBefore(end) - usersBefore(start);
+        const predictions = predictionsBefore(end) - predictionsBefore(start);
         const place = indexOf(video);
-        const poses = (ends?.[row] ?? 0) - (starts?.[row] ?? 0);
-        if (poses > users) predictedOfVideo[place] = (predictedOfVideo[place] ?? 0) + 1;
-        if (poses === 0) emptyOfVideo[place] = (emptyOfVideo[place] ?? 0) + 1;
+        if (predictions > 0) predictedOfVideo[place] = (predictedOfVideo[place] ?? 0) + 1;
+        if (users + predictions === 0) emptyOfVideo[place] = (emptyOfVideo[place] ?? 0) + 1;
         if (users > 0 && !drawn.has(frameKey(place, indices?.[row] ?? 0))) add(place);
       });
     }
@@ -79,26 +82,44 @@ export function countLabels(
   return {
     frames: frames.rows,
     labelledFrames,
-    negativeFrames: LabelTable.open(file, NEGATIVE.table)?.rows ?? 0,
-    instances: before.at(-1) ?? 0,
+    negativeFrames: negativeFrames(file).reduce((count) => count + 1, 0),
+    instances: usersBefore(instances.rows),
     ofVideo,
     predictedOfVideo,
     emptyOfVideo,
   };
 }
 
-/** Returns prefix sums: the number of user instances before each row, and then the total. */
-function userInstancesBefore(instances: LabelTable): Uint32Array {
+/** Returns prefix sums: the number of instances of the type `wanted` before a row. */
+export function instancesBefore(instances: LabelTable, wanted: number): (row: number) => number {
   const before = new Uint32Array(instances.rows + 1);
   let row = 0;
-  if (instances.rows === 0) return before;
-  for (const [types] of instances.slices("instance_type")) {
+  for (const [types] of instances.rows === 0 ? [] : instances.slices("instance_type")) {
     for (const type of types ?? []) {
-      before[row + 1] = (before[row] ?? 0) + (type === USER_INSTANCE ? 1 : 0);
+      before[row + 1] = (before[row] ?? 0) + (type === wanted ? 1 : 0);
       row++;
     }
   }
-  return before;
+  return (row) => before[row] ?? 0;
+}
+
+/**
+ * Yields the frames that a person has marked as showing no animal. Their videos are numbered as in
+ * the table of frames.
+ */
+export function* negativeFrames(file: File): Generator<{ id: number; frame: number }> {
+  const frames = LabelTable.open(file, "frames");
+  if (!frames?.isColumnar) {
+    const listed = rowsOf(LabelTable.open(file, NEGATIVE.table), NEGATIVE.columns);
+    yield* listed.map(([id = 0, frame = 0]) => ({ id, frame }));
+    return;
+  }
+  if (!frames.has("is_negative")) return;
+  for (const [flags = [], ids, indices] of frames.slices("is_negative", "video", "frame_idx")) {
+    for (let row = 0; row < flags.length; row++) {
+      if (flags[row] !== 0) yield { id: ids?.[row] ?? 0, frame: indices?.[row] ?? 0 };
+    }
+  }
 }
 
 /**
@@ -141,6 +162,8 @@ export function videoIndexMapper(
   frames: LabelTable,
   datasets: readonly (string | undefined)[],
 ): (video: number) => number {
+  // Format 3 always stores indexes. In an earlier one, sleap-io marks those that this guess would miss.
+  if (frames.isColumnar || frames.attribute("video_ids") === "index") return (video) => video;
   const numbers = new Set<number>();
   for (const [videos] of frames.slices("video")) {
     for (const video of videos ?? []) if (numbers.size <= datasets.length) numbers.add(video);

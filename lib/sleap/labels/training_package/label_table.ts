@@ -1,9 +1,11 @@
 /**
  * Reads and changes the numeric columns of a table in an `.slp` file in slices, so that memory use is
- * constant. It supports all three table layouts.
+ * constant. It supports all three table layouts, and supplies the columns that format 3 leaves out.
  */
 
 import { Dataset, type File, Group, Module } from "h5wasm/node";
+import { IMPLIED_COLUMNS, type ImpliedValue } from "../core/pose_columns.ts";
+import { damaged } from "./hdf5_number.ts";
 import { stringAttribute } from "./label_texts.ts";
 import { LabelsRefused } from "./refusal.ts";
 
@@ -41,11 +43,20 @@ interface Column {
 
 export class LabelTable {
   readonly rows: number;
+  /** Whether it has one dataset per column. sleap-io then applies the rules of format 3 to it. */
+  readonly isColumnar: boolean;
   readonly #name: string;
+  readonly #stored: Group | Dataset;
   readonly #columns: ReadonlyMap<string, Column>;
 
-  private constructor(name: string, rows: number, columns: ReadonlyMap<string, Column>) {
+  private constructor(
+    name: string,
+    stored: Group | Dataset,
+    { rows, columns }: { readonly rows: number; readonly columns: ReadonlyMap<string, Column> },
+  ) {
     this.#name = name;
+    this.#stored = stored;
+    this.isColumnar = stored instanceof Group;
     this.rows = rows;
     this.#columns = columns;
   }
@@ -57,7 +68,7 @@ export class LabelTable {
    * web app writes a plain matrix, with the column names in an attribute.
    *
    * @param rowsMax A higher limit for naturally long tables, such as the predicted points.
-   * @throws {LabelsRefused} If the table is too large.
+   * @throws {LabelsRefused} If the table is too large, or its columns differ in length.
    */
   static open(file: File, name: string, rowsMax = TABLE_ROWS_MAX): LabelTable | undefined {
     const table = file.keys().includes(name) ? file.get(name) : null;
@@ -78,10 +89,15 @@ export class LabelTable {
       );
     } else return undefined;
     const datasets = [...columns.values()].map(({ dataset }) => dataset);
-    const rows = Math.min(...datasets.map(({ shape }) => shape?.[0] ?? 0));
+    const lengths = datasets.map(({ shape }) => shape?.[0] ?? 0);
+    const rows = datasets.length === 0 ? 0 : Math.min(...lengths);
+    // The groups of masks and regions also hold their shapes, in a longer buffer.
+    if (IMPLIED_COLUMNS.has(name) && lengths.some((length) => length !== rows)) {
+      throw damaged(`the columns of its ${name} differ in length`);
+    }
     const chunkBytes = Math.max(0, ...datasets.map(chunkBytesOf));
     if (rows <= rowsMax && chunkBytes <= CHUNK_BYTES_MAX) {
-      return new LabelTable(name, datasets.length === 0 ? 0 : rows, columns);
+      return new LabelTable(name, table, { rows, columns });
     }
     throw new LabelsRefused(
       `The labels' ${name} table is too large: ${rows} rows (maximum ${rowsMax}) in chunks ` +
@@ -89,8 +105,14 @@ export class LabelTable {
     );
   }
 
+  /** Returns whether the file stores the column. An implied one can be read although it does not. */
   has(column: string): boolean {
     return this.#columns.has(column);
+  }
+
+  /** Returns a string attribute of the table. */
+  attribute(name: string): string | undefined {
+    return stringAttribute(this.#stored, name);
   }
 
   /** Rounds a read's `rows` to whole chunks, because each read decompresses a chunk again. */
@@ -114,7 +136,7 @@ export class LabelTable {
     [start, end]: readonly [start: number, end: number],
     ...names: string[]
   ): Generator<readonly Float64Array[]> {
-    const columns = names.map((name) => this.#numbers(name));
+    const columns = names.map((name) => this.#source(name));
     const step = this.alignedRows(SLICE_ROWS);
     const stop = Math.min(end, this.rows);
     for (let from = Math.max(0, start); from < stop; from += step) {
@@ -128,7 +150,7 @@ export class LabelTable {
     names: readonly string[],
     spare: readonly Float64Array[],
   ): Float64Array[] {
-    return readColumns(names.map((name) => this.#numbers(name)), rows, spare);
+    return readColumns(names.map((name) => this.#source(name)), rows, spare);
   }
 
   /**
@@ -160,17 +182,32 @@ export class LabelTable {
     }
   }
 
+  #source(name: string): Column | ImpliedValue {
+    const isImplied = this.isColumnar && !this.has(name);
+    const implied = isImplied ? IMPLIED_COLUMNS.get(this.#name)?.[name] : undefined;
+    return implied ?? this.#numbers(name);
+  }
+
   #numbers(name: string): Column {
     const column = this.#columns.get(name);
     const isNumber = column?.type === INTEGER && [1, 2, 4, 8].includes(column.size) ||
       column?.type === ENUM && column.size === 1 ||
-      column?.type === FLOAT && [4, 8].includes(column.size);
+      column?.type === FLOAT && [2, 4, 8].includes(column.size);
     if (column !== undefined && isNumber && hasSuchRows(column)) return column;
     throw new LabelsRefused(
       `The labels' ${this.#name} table has no numeric column ${name}; save the labels again ` +
         "in SLEAP",
     );
   }
+}
+
+/** Returns whether the file has a table or list `name` that is not empty, in any layout. */
+export function hasRows(file: File, name: string): boolean {
+  const table = file.keys().includes(name) ? file.get(name) : null;
+  const members = table instanceof Group
+    ? table.keys().map((key) => file.get(`${name}/${key}`))
+    : [table];
+  return members.some((column) => column instanceof Dataset && (column.shape?.[0] ?? 0) > 0);
 }
 
 /** Yields the values of the columns `names` in each row. A missing table has no rows. */
@@ -246,7 +283,7 @@ function withRows(
 
 /** Reads each dataset once, however many of the columns it has. */
 function readColumns(
-  columns: readonly Column[],
+  columns: readonly (Column | ImpliedValue)[],
   [from, to]: readonly [from: number, to: number],
   spare: readonly Float64Array[],
 ): Float64Array[] {
@@ -254,11 +291,17 @@ function readColumns(
     const old = spare[at];
     return { column, numbers: old?.length === to - from ? old : new Float64Array(to - from) };
   });
-  const rowSizes = new Map(columns.map(({ dataset, rowBytes }) => [dataset, rowBytes]));
+  const rowSizes = new Map<Dataset, number>();
+  for (const { column, numbers } of targets) {
+    if (typeof column === "object") rowSizes.set(column.dataset, column.rowBytes);
+    else if (column !== "row") numbers.fill(column);
+    else for (let at = 0; at < numbers.length; at++) numbers[at] = from + at;
+  }
   for (const [dataset, rowBytes] of rowSizes) {
     withRows(dataset, [from, to], rowBytes, (bytes) => {
       for (const { column, numbers } of targets) {
-        if (column.dataset === dataset) copyNumbers(bytes, column, numbers);
+        const isHere = typeof column === "object" && column.dataset === dataset;
+        if (isHere) copyNumbers(bytes, column, numbers);
       }
     });
   }
@@ -269,7 +312,7 @@ function copyNumbers(bytes: DataView, column: Column, numbers: Float64Array): vo
   const { rowBytes, offset, type, size, littleEndian } = column;
   const rows = numbers.length;
   // Most numbers are coordinates, and a call would allocate each of them.
-  if (type === FLOAT) {
+  if (type === FLOAT && size > 2) {
     for (let row = 0; row < rows; row++) {
       const at = row * rowBytes + offset;
       numbers[row] = size === 4
@@ -278,22 +321,25 @@ function copyNumbers(bytes: DataView, column: Column, numbers: Float64Array): vo
     }
     return;
   }
-  const read = integerReader(bytes, column);
+  const read = numberReader(bytes, column);
   for (let row = 0; row < rows; row++) numbers[row] = read(row * rowBytes + offset);
 }
 
 function writeNumber(bytes: DataView, column: Column, row: number, value: number): void {
   const { type, size, littleEndian: isLittle } = column;
   const at = row * column.rowBytes + column.offset;
-  if (type === FLOAT) bytes[size === 4 ? "setFloat32" : "setFloat64"](at, value, isLittle);
+  if (type === FLOAT && size === 2) bytes.setFloat16(at, value, isLittle);
+  else if (type === FLOAT) bytes[size === 4 ? "setFloat32" : "setFloat64"](at, value, isLittle);
   else if (size === 8) bytes.setBigInt64(at, BigInt(value), isLittle);
   else bytes[size === 4 ? "setInt32" : size === 2 ? "setInt16" : "setInt8"](at, value, isLittle);
 }
 
-function integerReader(
+/** For integers, and floats of half precision. */
+function numberReader(
   bytes: DataView,
-  { size, signed, littleEndian: isLittle }: Column,
+  { type, size, signed, littleEndian: isLittle }: Column,
 ): (at: number) => number {
+  if (type === FLOAT) return (at) => bytes.getFloat16(at, isLittle);
   if (size === 1) return signed ? (at) => bytes.getInt8(at) : (at) => bytes.getUint8(at);
   if (size === 2) {
     return signed ? (at) => bytes.getInt16(at, isLittle) : (at) => bytes.getUint16(at, isLittle);

@@ -13,6 +13,8 @@ const ATTRIBUTE_BYTES_MAX = 16 * 1024 ** 2;
  * memory; lower: a thousand image-sequence videos fail.
  */
 const LIST_BYTES_MAX = 256 * 1024 ** 2;
+/** The least that one value of an attribute counts for, which limits their number. */
+const VALUE_BYTES = 256 * 1024;
 /** Maximum strings in a list, such as the list of videos. */
 export const TEXTS_MAX = 5_000;
 /** Variable-length strings per read. Higher: more memory. */
@@ -29,6 +31,21 @@ export function stringAttribute(object: Group | Dataset, name: string): string |
   requireAtMost(ATTRIBUTE_BYTES_MAX, attribute.metadata.size, `${object.path} ${name}`);
   const { value } = attribute;
   return typeof value === "string" ? value : undefined;
+}
+
+/**
+ * Returns the values of an attribute that is a list or one value, as strings.
+ *
+ * @throws {LabelsRefused} If it is too large.
+ */
+export function stringsAttribute(object: Group, name: string): string[] {
+  const attribute = object.attrs[name];
+  if (attribute === undefined) return [];
+  const { size, total_size: count } = attribute.metadata;
+  if (count === 0) return [];
+  // Every value of variable length may refer to one long string that is stored once.
+  requireAtMost(ATTRIBUTE_BYTES_MAX, count * Math.max(size, VALUE_BYTES), `${object.path} ${name}`);
+  return [attribute.json_value].flat().map(String);
 }
 
 /**

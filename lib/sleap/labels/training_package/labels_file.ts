@@ -1,10 +1,14 @@
-/** Opens an `.slp` file as HDF5 with `h5wasm`, and refuses any that has data in other files. */
+/**
+ * Opens an `.slp` file as HDF5 with `h5wasm`, and refuses any that has data in other files or an
+ * unsupported format.
+ */
 
 import { File, Module, ready } from "h5wasm/node";
 import { errorMessage } from "../../../base/error_message.ts";
 import { stampOf } from "../../../os/disk/file_stamp.ts";
 import { ObjectHeaders } from "./object_headers.ts";
 import { LabelsDamaged, LabelsRefused } from "./refusal.ts";
+import { requireSupportedFormat } from "./slp_format.ts";
 
 /** Maximum objects per file. SLEAP writes a dozen, plus five per video. */
 const MEMBERS_MAX = 50_000;
@@ -16,14 +20,14 @@ const SYSTEM_ERROR =
 /** Checked files that are remembered. Lower: a training on more files checks each repeatedly. */
 const CHECKED_MAX = 256;
 
-/** The versions of files that have no data elsewhere. A command opens its labels a dozen times. */
+/** The versions of files that have passed the checks. A command opens its labels a dozen times. */
 const checked = new Set<string>();
 
 /**
  * Opens the file at `path`, calls `work` and closes it.
  *
  * @param mode `a` to allow writing.
- * @throws {LabelsRefused} If it refers to other files.
+ * @throws {LabelsRefused} If it refers to other files, or its format is unsupported.
  * @throws {LabelsDamaged} If it is not valid HDF5.
  */
 export async function withLabelsFile<T>(
@@ -68,6 +72,7 @@ function checkOnce(file: File, path: string): void {
   const version = [path, info.dev, stamp].join();
   if (checked.has(version)) return;
   requireOneFile(file, path);
+  requireSupportedFormat(file, path);
   if (checked.size === CHECKED_MAX) checked.clear();
   if (stamp !== undefined) checked.add(version);
 }

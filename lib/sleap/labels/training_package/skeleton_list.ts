@@ -3,7 +3,16 @@
 import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../../protocol/decoding/decode.ts";
+import { jsonMembers } from "../tables/core/python_text.ts";
+import {
+  decodeSkeletonList,
+  decodeSkeletons,
+  encodeGraphs,
+  type Skeleton,
+  type SkeletonGraphs,
+} from "../tables/core/stored_skeleton.ts";
 import { stringAttribute, TEXTS_MAX, textsIn } from "./label_texts.ts";
+import { SKELETONS_JSON } from "./slp_format.ts";
 
 const graphSchema = z.looseObject({
   nodes: z.array(z.looseObject({ id: z.int().min(0) })),
@@ -53,10 +62,26 @@ export function skeletonEdges(
   });
 }
 
-/** Returns the skeletons and their keypoints exactly as they are stored. */
-export function skeletonMetadata(
-  file: File,
-): { skeletons: unknown[]; nodes: unknown[] } | undefined {
+/** Returns the skeletons as sleap-io reads them, or `undefined` if it could not. */
+export function readSkeletons(file: File): Skeleton[] | undefined {
+  const list = skeletonListJson(file);
+  if (list !== undefined) return decodeSkeletonList(list);
+  return decodeSkeletons(jsonMembers(metadataJson(file) ?? ""));
+}
+
+/** Returns format 3's list of skeletons, if the file has one. It then counts instead of the metadata. */
+export function skeletonListJson(file: File): string | undefined {
+  const list = file.keys().includes(SKELETONS_JSON) ? file.get(SKELETONS_JSON) : null;
+  return list instanceof Dataset ? textsIn(list, 1)[0] ?? "" : undefined;
+}
+
+/** Returns the skeletons as formats before 3 store them. Those of such a file are unchanged. */
+export function skeletonMetadata(file: File): SkeletonGraphs | undefined {
+  const json = skeletonListJson(file);
+  if (json !== undefined) {
+    const skeletons = decodeSkeletonList(json);
+    return skeletons && encodeGraphs(skeletons);
+  }
   const list = z.array(z.unknown());
   return z.object({ skeletons: list, nodes: list }).safeParse(storedMetadata(file)).data;
 }
@@ -72,12 +97,16 @@ export function trackNames(file: File, max = TEXTS_MAX): (string | undefined)[] 
 }
 
 function metadataOf(file: File): z.infer<typeof metadataSchema> | undefined {
-  return metadataSchema.safeParse(storedMetadata(file)).data;
+  return metadataSchema.safeParse(skeletonMetadata(file)).data;
 }
 
 /** Returns the file's metadata, unvalidated. */
 export function storedMetadata(file: File): unknown {
-  const group = file.keys().includes("metadata") ? file.get("metadata") : null;
-  const json = group instanceof Group ? stringAttribute(group, "json") : undefined;
+  const json = metadataJson(file);
   return json === undefined ? undefined : JSON.parse(json);
+}
+
+function metadataJson(file: File): string | undefined {
+  const group = file.keys().includes("metadata") ? file.get("metadata") : null;
+  return group instanceof Group ? stringAttribute(group, "json") : undefined;
 }

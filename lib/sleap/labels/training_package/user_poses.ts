@@ -1,11 +1,10 @@
 /** Reads the poses that a person has labelled, from only those rows that frames refer to. */
 
 import type { File } from "h5wasm/node";
+import { USER_INSTANCE } from "../core/pose_columns.ts";
 import { LabelTable, TABLE_ROWS_MAX } from "./label_table.ts";
 import { LabelsRefused } from "./refusal.ts";
 
-/** sleap-io's `InstanceType.USER`. */
-export const USER_INSTANCE = 0;
 /** Labelled poses in a file. Higher: a damaged file takes longer, and more memory, to refuse. */
 const POSES_MAX = 2_000_000;
 /** Rows per read, and the most animals of a frame or points of an animal. Higher: more memory. */
@@ -18,6 +17,7 @@ export interface UserPose {
   readonly track: number;
   readonly xs: Float64Array;
   readonly ys: Float64Array;
+  /** Any number but 0 is true. */
   readonly visible: Float64Array;
 }
 
