@@ -3,7 +3,7 @@
  * expand to more memory than any machine has.
  */
 
-import { type Dataset, type Group, Module } from "h5wasm/node";
+import { Dataset, type Group, type Metadata, Module } from "h5wasm/node";
 import { LabelsRefused } from "./refusal.ts";
 
 /** Maximum attribute size. SLEAP's have up to 64 kB. Higher: untrusted labels use more memory. */
@@ -19,6 +19,15 @@ const VALUE_BYTES = 256 * 1024;
 export const TEXTS_MAX = 5_000;
 /** Variable-length strings per read. Higher: more memory. */
 const TEXTS_AT_ONCE = 16;
+/** HDF5's number for this character set. */
+const UTF8 = 1;
+
+/** h5py declares all bytes as ASCII, which the library decodes as Latin-1. SLEAP's JSON is UTF-8. */
+class Utf8Dataset extends Dataset {
+  override get metadata(): Metadata {
+    return { ...super.metadata, cset: UTF8 };
+  }
+}
 
 /**
  * Returns the string attribute `name` of `object`, if it has one.
@@ -53,7 +62,8 @@ export function stringsAttribute(object: Group, name: string): string[] {
  *
  * @throws {LabelsRefused} If it has another type or shape, or is too large.
  */
-export function textsIn(list: Dataset, rowsMax = TEXTS_MAX): string[] {
+export function textsIn(stored: Dataset, rowsMax = TEXTS_MAX): string[] {
+  const list = new Utf8Dataset(stored.file_id, stored.path);
   const { type, shape, size, vlen, chunks } = list.metadata;
   const rows = shape?.[0] ?? 1;
   // An empty list can have any type: h5py and h5wasm make it numeric.
