@@ -107,12 +107,7 @@ export async function copyWithoutFrames(
     const frames = LabelTable.open(file, "frames");
     const instances = LabelTable.open(file, "instances");
     if (frames?.isColumnar && instances?.isColumnar) {
-      // Format 3 requires each instance to stay in its frame's range, but skips an unknown type.
-      instances.rewrite(
-        "instance_type",
-        ["frame_id"],
-        ([row]) => rows.has(row) ? SKIPPED_INSTANCE : undefined,
-      );
+      detachInstances(frames, instances, rows);
     } else {
       frames?.rewrite(
         "instance_id_end",
@@ -137,6 +132,28 @@ export async function copyWithoutFrames(
       );
     }
   });
+}
+
+/**
+ * Empties frames within the rules of format 3: the last range ends with the table, and an instance
+ * outside every range has the frame -1. Its type changes too, because sleap-io's lazy loading finds
+ * labels by their type, and takes any other row in a range for a prediction.
+ */
+function detachInstances(
+  frames: LabelTable,
+  instances: LabelTable,
+  rows: ReadonlySet<number | undefined>,
+): void {
+  const replace = (column: string, value: number) =>
+    instances.rewrite(column, ["frame_id"], ([row]) => rows.has(row) ? value : undefined);
+  replace("instance_type", SKIPPED_INSTANCE);
+  if (!instances.isSigned("frame_id")) return;
+  replace("frame_id", -1);
+  frames.rewrite(
+    "instance_id_start",
+    ["instance_id_end"],
+    ([end], row) => rows.has(row) ? end : undefined,
+  );
 }
 
 function videoMapper(file: File, path: string): (id: number) => number {

@@ -110,6 +110,12 @@ export class LabelTable {
     return this.#columns.has(column);
   }
 
+  /** Returns whether the stored column can hold a negative number. */
+  isSigned(name: string): boolean {
+    const column = this.#columns.get(name);
+    return column !== undefined && (column.type === FLOAT || column.signed);
+  }
+
   /** Returns a string attribute of the table. */
   attribute(name: string): string | undefined {
     return stringAttribute(this.#stored, name);
