@@ -1,17 +1,20 @@
 /**
  * Writes a SLEAP project whose suggested frames have predictions. Skeletons and videos are copied
  * as text, because sleap-io.js would change them, and sleap-nn refuses labels with unequal skeletons.
+ * Predictions lose nothing in the layout before format 3, which every release of SLEAP opens.
  */
 
 import { File, ready } from "h5wasm/node";
 import { asciiJson } from "../core/ascii_json.ts";
+import { PREDICTED_INSTANCE } from "../core/pose_columns.ts";
 import { CROPS_NAME } from "../training_package/video_crops.ts";
 import type { ReviewCandidate } from "./core/frame_choice.ts";
 import { type PortableVideo, REVIEW_MARK, type ReviewSource, videoKey } from "./review_source.ts";
 
 /** The version of the `.slp` format that has these tables. */
 const FORMAT_ID = 1.4;
-const PREDICTED = 1;
+/** HDF5 limits an attribute of fixed length to 64 kB. The skeletons of format 3 may need more. */
+const FIXED_TEXT_MAX = 64_000;
 
 type Columns = readonly (readonly [name: string, dtype: string])[];
 
@@ -72,7 +75,7 @@ export async function writeReviewProject(
       const range = [points.length, points.length + found.length];
       instances.push([
         instances.length,
-        PREDICTED,
+        PREDICTED_INSTANCE,
         id,
         skeleton,
         trackId,
@@ -103,7 +106,12 @@ export async function writeReviewProject(
   try {
     const group = file.create_group("metadata");
     group.create_attribute("format_id", FORMAT_ID);
-    group.create_attribute("json", json, null, `S${json.length}`);
+    group.create_attribute(
+      "json",
+      json,
+      null,
+      json.length > FIXED_TEXT_MAX ? "S" : `S${json.length}`,
+    );
     writeTexts(file, "videos_json", [...videos.values()].map(({ entry }) => entry));
     if (crops.length > 0) {
       // sleap-io reads it only as a text of fixed length.

@@ -52,7 +52,7 @@ export function videoKey({ entry, crop }: Omit<PortableVideo, "path">): string {
 /** The candidates of a predictions file, and all that is needed to write them to a project. */
 export const reviewSourceSchema = z.object({
   candidates: z.array(reviewCandidateSchema),
-  /** The file's metadata on skeletons, unchanged, so that they equal those of the user's project. */
+  /** The skeletons as metadata, copied if possible, so that they equal those of the user's project. */
   metadata: z.object({ skeletons: z.array(z.unknown()), nodes: z.array(z.unknown()) }),
   /** The body parts of each skeleton. */
   parts: z.array(z.array(z.string())),
