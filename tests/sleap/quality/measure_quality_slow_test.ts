@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, ok, partialDeepStrictEqual } from "node:assert/strict";
 import { join } from "node:path";
+import fc from "fast-check";
 import { z } from "zod";
 import { readQualityRecord } from "../../../lib/sleap/quality/quality_record.ts";
 import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
@@ -12,6 +13,8 @@ import type { TrackingRequest } from "../../../lib/sleap/runner/sleap_nn_job.ts"
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
+import { randomProject } from "../labels/random_project.ts";
+import { type MadeProject, writeFormat2, writeFormat3 } from "../labels/slp_formats.ts";
 import { PATHS } from "../runner/runner_scene.ts";
 import LONG_TRACKS from "./long_tracks.py" with { type: "text" };
 import SPOILED_VIDEOS from "./spoiled_videos.py" with { type: "text" };
@@ -237,6 +240,29 @@ Deno.test(
         }, []);
         equal(rows.at(-1)?.figures?.completeFrames, 0.05);
       });
+    }),
+);
+
+Deno.test(
+  "formats 2 and 3 give the same measurements",
+  { ignore: lacks("sleap-io") },
+  () =>
+    withFolder(async (folder) => {
+      const isRich = ({ tracks, frames }: MadeProject) =>
+        tracks.length > 1 && frames.flatMap(({ poses }) => poses).length > 15 &&
+        frames.some(({ poses }) => poses.some(({ source }) => source !== undefined));
+      const [project] = await fc.sample(randomProject.filter(isRich), { numRuns: 1 });
+      ok(project);
+      const path = join(folder, "predictions.slp");
+      const recordOf = async () => {
+        await measure(folder, { package: "predictions.slp", models: [] }, []);
+        return await Deno.readTextFile(join(folder, QUALITY_NAME));
+      };
+      await writeFormat2(path, project);
+      const earlier = await recordOf();
+      await Deno.remove(join(folder, QUALITY_NAME));
+      await writeFormat3(path, project, { flag: ["<b", -1], isSparing: true, hasExtras: true });
+      equal(await recordOf(), earlier);
     }),
 );
 

@@ -22,10 +22,10 @@ SERIES_BYTES = 30_000
 
 def nwb_slots(file: Any) -> int:
     """Each video has its own series for the tracks that it uses."""
-    frames = read_rows(file["frames"])
+    frames = read_rows(file, "frames")
     animals = (frames["instance_id_end"] - frames["instance_id_start"]).astype(int)
     videos = np.repeat(frames["video"].astype(np.int64), animals)
-    return len(np.unique((videos << 32) + read_rows(file["instances"])["track"]))
+    return len(np.unique((videos << 32) + read_rows(file, "instances")["track"]))
 
 
 def series_bytes(path: str) -> int:

@@ -18,7 +18,7 @@ import numpy as np
 from ..fixes.exact_frames import open_exactly
 from ..fixes.hdf5_axes import keep_hdf5_axes
 from ..poses.arrays import Integers, Mask
-from ..poses.flat_tables import read_rows
+from ..poses.flat_tables import has_video_indexes, read_rows
 from ..quality.animal_measures import measure_animals
 from ..quality.found_animals import Animals, read_animals, read_tracker_input
 from ..quality.frame_coverage import measure_coverage, with_omitted_frames
@@ -81,7 +81,7 @@ def report_next(progress: Progress, steps: Iterator[int]) -> None:
 
 
 def video_ids(videos: list[Any], used: set[int]) -> list[int]:
-    """Frames refer to an embedded video by the number in its dataset's name."""
+    """Before format 3, frames may refer to an embedded video by the number in its dataset's name."""
     if used == set(range(len(videos))):
         return list(range(len(videos)))
     groups = [str(video.backend_metadata.get("dataset")).split("/")[0] for video in videos]
@@ -112,7 +112,8 @@ def main(text: str) -> None:
     with open(order.names, encoding="utf-8") as listing:
         given = {os.path.realpath(here) for here, _ in json.load(listing)}
     with h5py.File(predictions, "r") as file:
-        frames = read_rows(file["frames"])
+        frames = read_rows(file, "frames")
+        has_indexes = has_video_indexes(file)
         animals, kind = read_animals(file, frames, order.tracks_labels)
         # A track is stored as its first frame and its name, which may be a number.
         tracks = file["tracks_json"][:] if "tracks_json" in file else ()
@@ -130,7 +131,8 @@ def main(text: str) -> None:
     if is_partial:
         order = dataclasses.replace(order, range=None)
     progress = Progress("checking", VIDEO_STEPS * len(videos), "steps")
-    for index, (video, number) in enumerate(zip(videos, video_ids(videos, used))):
+    numbers = range(len(videos)) if has_indexes else video_ids(videos, used)
+    for index, (video, number) in enumerate(zip(videos, numbers)):
         steps = itertools.count(VIDEO_STEPS * index)
         end_step = functools.partial(report_next, progress, steps)
         end_step()

@@ -10,8 +10,8 @@ import numpy as np
 
 from ..hooks.tracker_input import DETECTION_KINDS, TRACKER_INPUT_NAME, UNKNOWN_VIDEO
 from ..poses.arrays import Floats, Integers, Mask, Rows
-from ..poses.flat_tables import read_rows
-from ..poses.shown_poses import LABELLED, shown_rows
+from ..poses.flat_tables import count_rows, read_rows
+from ..poses.shown_poses import LABELLED, PREDICTED, shown_rows
 
 BLOCK_ROWS = 20_000
 
@@ -32,11 +32,11 @@ class Animals(NamedTuple):
         return Animals._make(column[mask] for column in self)
 
 
-def describe_poses(instances: Rows, table: Any) -> Floats:
+def describe_poses(instances: Rows, file: Any, table: str) -> Floats:
     """Returns the x, y, size, score and missing share of some instances, as five rows."""
     starts = instances["point_id_start"].astype(np.int64)
     lengths = instances["point_id_end"].astype(np.int64) - starts
-    points = read_rows(table, int(starts.min()), int((starts + lengths).max()))
+    points = read_rows(file, table, int(starts.min()), int((starts + lengths).max()))
     parts = np.arange(lengths.max())
     rows = np.minimum((starts - starts.min())[:, None] + parts, len(points) - 1)
     is_found = (parts < lengths[:, None]) & (points["visible"] & np.isfinite(points["x"]))[rows]
@@ -58,9 +58,10 @@ def describe_poses(instances: Rows, table: Any) -> Floats:
 
 def instance_blocks(file: Any) -> Iterator[Rows]:
     """Yields the instances that have points, in blocks, since a day of them would not fit in memory."""
-    for start in range(0, len(file["instances"]), BLOCK_ROWS):
-        rows = read_rows(file["instances"], start, start + BLOCK_ROWS)
-        yield rows[rows["point_id_end"] > rows["point_id_start"]]
+    for start in range(0, count_rows(file, "instances"), BLOCK_ROWS):
+        rows = read_rows(file, "instances", start, start + BLOCK_ROWS)
+        is_pose = np.isin(rows["instance_type"], (LABELLED, PREDICTED))
+        yield rows[is_pose & (rows["point_id_end"] > rows["point_id_start"])]
 
 
 def is_among(values: Integers, ordered: Integers) -> Mask:
@@ -79,7 +80,7 @@ def hidden_predictions(file: Any) -> Integers:
 
 def read_animals(file: Any, frames: Rows, counts_labels: bool) -> tuple[Animals, str]:
     """Also returns their kind."""
-    has_labels = counts_labels and len(file.get("points", ())) > 0
+    has_labels = counts_labels and count_rows(file, "points") > 0
     hidden = hidden_predictions(file) if has_labels else np.zeros(0, np.int64)
     blocks = []
     for block in instance_blocks(file):
@@ -90,12 +91,12 @@ def read_animals(file: Any, frames: Rows, counts_labels: bool) -> tuple[Animals,
             rows, shown = block[is_read], frames[at[is_read]]
             if len(rows) > 0:
                 place = (shown["video"].copy(), shown["frame_idx"].astype(np.int64))
-                blocks.append((*place, rows["track"].copy(), *describe_poses(rows, file[table])))
+                blocks.append((*place, rows["track"].copy(), *describe_poses(rows, file, table)))
     if blocks:
         return Animals(*map(np.concatenate, zip(*blocks))), "poses"
     video = frame = track = np.zeros(0, np.int64)
     # These stand in for poses in the predictions of segmentation, box and centroid models.
-    kind = next((name for name in DETECTION_KINDS[1:] if len(file.get(name, ())) > 0), "poses")
+    kind = next((name for name in DETECTION_KINDS[1:] if count_rows(file, name) > 0), "poses")
     if kind != "poses":
         video, frame, track = (file[kind][key][:] for key in ("video", "frame_idx", "track"))
     unknown = np.full(len(frame), np.nan)
