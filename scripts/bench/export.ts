@@ -44,6 +44,10 @@ export const bench: Bench = {
     hours: { value: "N", summary: "Hours at 30 frames per second (default: 1)" },
     baseline: { value: "on|off", summary: "Whether sleap-io runs too (default: on)" },
     corrected: { value: "on|off", summary: "Whether one pose is corrected (default: on)" },
+    format: {
+      value: "2|3",
+      summary: "SLEAP's format (default: 2). The baseline needs sleap-io 0.10 for 3",
+    },
     bin: { value: "PATH", summary: "An installed program (default: a new bundle of this tree)" },
   },
   async *run({ options }) {
@@ -59,7 +63,13 @@ export const bench: Bench = {
     const at = (name: string) => join(output, name);
     yield await exportCurrentStudy(bin, at("current"));
     const frames = Math.ceil(hours * FRAMES_PER_HOUR);
-    const source = await writeStudy(output, { python, frames, isCorrected: isOn("corrected") });
+    const format = z.enum(["2", "3"]).parse(options.get("format") ?? "2");
+    const source = await writeStudy(output, {
+      python,
+      frames,
+      format,
+      isCorrected: isOn("corrected"),
+    });
     const local = await exportWithoutRoom(bin, at("study"), at("home"));
     yield { work: "sleap-rtc export", frames, ...local };
     const requireEqual = async (csv: string, h5: string): Promise<void> => {
@@ -105,10 +115,15 @@ export const bench: Bench = {
 /** Saves predictions in `folder/study` as a job does, and a corrected copy. Returns the current file. */
 async function writeStudy(
   folder: string,
-  { python, frames, isCorrected }: { python: string; frames: number; isCorrected: boolean },
+  { python, frames, format, isCorrected }: {
+    python: string;
+    frames: number;
+    format: string;
+    isCorrected: boolean;
+  },
 ): Promise<string> {
   const generated = join(folder, "generated.slp");
-  await pythonOutput(python, "-c", WRITE_POSES, generated, `${frames}`);
+  await pythonOutput(python, "-c", WRITE_POSES, generated, `${frames}`, format);
   const video = write(join(folder, "study", "video.mp4"), "No table needs its pictures.");
   // This marks the folder as the study, in place of the one above it.
   await Deno.mkdir(join(folder, "study", "tables"));
@@ -117,7 +132,7 @@ async function writeStudy(
   await new Laptop(join(folder, "submitter")).download(place, video, results);
   if (!isCorrected) return place.predictions;
   const copy = join(folder, "study", "video.predictions copy.slp");
-  await pythonOutput(python, "-c", WRITE_POSES, copy, `${frames}`, "corrected");
+  await pythonOutput(python, "-c", WRITE_POSES, copy, `${frames}`, format, "corrected");
   return copy;
 }
 

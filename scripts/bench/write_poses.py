@@ -1,8 +1,9 @@
-"""Writes tracked predictions of two animals that walk at random. Arguments: FILE FRAMES [corrected]
+"""Writes tracked predictions of two animals that walk at random. Arguments: FILE FRAMES FORMAT [corrected]
 
-With `corrected`, a person has moved one pose in the middle frame.
+FORMAT is 2 or 3. With `corrected`, a person has moved one pose in the middle frame.
 """
 
+import json
 import sys
 
 import h5py
@@ -11,7 +12,34 @@ import sleap_io as sio
 
 ANIMALS, POINTS = 2, 13
 
-path, count = sys.argv[1], int(sys.argv[2])
+
+def store_as_columns(file: h5py.File, nodes: list[str]) -> None:
+    """Converts the file to format 3, which sleap-io writes only from 0.10."""
+    for table, own_id in (
+        ("frames", "frame_id"),
+        ("instances", "instance_id"),
+        ("points", None),
+        ("pred_points", None),
+    ):
+        rows = file.pop(table)[:]
+        columns = {name: rows[name] for name in rows.dtype.names if name != own_id}
+        if own_id is None:
+            columns.update(verified=columns.pop("complete"), labeled=np.ones(len(rows), bool))
+        if table == "frames":
+            columns["is_negative"] = np.zeros(len(rows), bool)
+        for name, values in columns.items():
+            wide = np.float64 if values.dtype.kind == "f" else np.int64
+            file[f"{table}/{name}"] = values if values.itemsize == 1 else values.astype(wide)
+    attributes = file["metadata"].attrs
+    metadata = json.loads(attributes["json"])
+    del metadata["skeletons"], metadata["nodes"]
+    attributes.update(
+        json=np.bytes_(json.dumps(metadata)), format_id=3.0, required_features=["skeletons_json"]
+    )
+    file["skeletons_json"] = np.bytes_(json.dumps([{"nodes": nodes, "edges": [], "symmetries": []}]))
+
+
+path, count, version = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
 random = np.random.default_rng(1)
 shape = (count, 1_024, 1_024, 1)
 video = sio.Video("video.mp4", backend_metadata={"shape": shape}, open_backend=False)
@@ -39,7 +67,7 @@ with h5py.File(path, "r+") as file:
         points[axis] = np.abs(512 + steps.cumsum(axis=0)).astype(np.float32).ravel()
     points["score"] = random.random(len(points), np.float32)
     points["visible"] = random.random(len(points)) > 0.03
-    if sys.argv[3:] == ["corrected"]:
+    if sys.argv[4:] == ["corrected"]:
         middle = count // 2
         source = middle * ANIMALS
         at = source + ANIMALS
@@ -58,3 +86,5 @@ with h5py.File(path, "r+") as file:
         moved["x"] += 5
         file["points"] = moved
     file.update(frames=frames, instances=instances, pred_points=points)
+    if version == 3:
+        store_as_columns(file, skeleton.node_names)
