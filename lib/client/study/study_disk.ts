@@ -15,7 +15,7 @@ import { nextProvenanceSchema } from "../../results/provenance.ts";
 import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { ResultReader } from "../../sleap/labels/result_reader.ts";
-import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused, LabelsUnsupported } from "../../sleap/labels/training_package/refusal.ts";
 import {
   hdf5Bytes,
   isHdf5,
@@ -53,7 +53,12 @@ export async function ifPresent<Value>(read: Read<Value>): Promise<Value | undef
   return result.state === "present" ? result.value : undefined;
 }
 
+function unsupported({ message }: LabelsUnsupported): Unknown & { readonly isUnsupported: true } {
+  return { ...unknown(message), isUnsupported: true };
+}
+
 export function faultOf(path: string, result: Unknown): Unreadable {
+  if ("isUnsupported" in result) return { path, reason: result.reason, cause: "unsupported" };
   const cause = result === DAMAGED ? "damaged" : result === BUSY ? "busy" : "other";
   return { path, reason: result.reason, cause };
 }
@@ -239,6 +244,7 @@ export class StudyDisk implements AsyncDisposable {
     try {
       return present(await read(info.value));
     } catch (error) {
+      if (error instanceof LabelsUnsupported) return unsupported(error);
       return error instanceof LabelsRefused ? DAMAGED : unknownAfter(error);
     }
   }

@@ -88,6 +88,7 @@ const REPAIRS = [
 
 /** Names a file or folder that cannot be read, with the reason and the next step. */
 export function unreadableText({ path, reason, cause }: Unreadable): string {
+  if (cause === "unsupported") return reason;
   const name = shownPath(path);
   if (cause === "busy") return `${name} is open in another program. Close it, and export again.`;
   if (cause === "other") {

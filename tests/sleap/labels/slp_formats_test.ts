@@ -218,7 +218,7 @@ for (const parts of [4, 1_000]) {
 
 /** Every job reads the videos of its labels before it uploads anything. */
 async function assertRefused(path: string, message: RegExp): Promise<void> {
-  const refusal = { name: "LabelsRefused", message };
+  const refusal = { name: "LabelsUnsupported", message };
   await rejects(inspectPackage(path), refusal);
   await rejects(readVideoUsage(path), refusal);
   await rejects(writeTable(path, { format: "csv", path: `${path}.csv` }, () => {}), refusal);

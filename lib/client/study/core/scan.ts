@@ -70,8 +70,11 @@ export interface SeenCorrection {
 export interface Unreadable {
   readonly path: string;
   readonly reason: string;
-  /** A damaged file has bytes that make no sense, and a busy one is open in another program. */
-  readonly cause: "damaged" | "busy" | "other";
+  /**
+   * A damaged file has bytes that make no sense, and a busy one is open in another program. An
+   * unsupported one has a format that we cannot read, and its `reason` is the whole message.
+   */
+  readonly cause: "damaged" | "busy" | "unsupported" | "other";
   /** The folders whose recordings it could change, besides those with a file at or below it. */
   readonly affects?: readonly string[];
   readonly isFolder?: boolean;

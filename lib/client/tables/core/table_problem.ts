@@ -46,6 +46,9 @@ const KINDS = {
 export type ProblemKind = typeof KINDS[keyof typeof KINDS];
 
 export function problemKind(problem: TableProblem): ProblemKind {
+  if (problem.type === "unreadable" && problem.fault.cause === "unsupported") {
+    return "export_failed";
+  }
   // Damage has one kind and one exit code, whether it shows before the export or during it.
   const isDamage = problem.type === "unreadable" && problem.fault.cause === "damaged" &&
     isPoseFile(problem.fault.path);

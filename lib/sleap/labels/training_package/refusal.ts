@@ -31,6 +31,11 @@ export class LabelsDamaged extends LabelsRefused {
   override readonly name = "LabelsDamaged";
 }
 
+/** An intact file with a format, a feature or a compression that this release cannot read. */
+export class LabelsUnsupported extends LabelsRefused {
+  override readonly name = "LabelsUnsupported";
+}
+
 /** A file that is not a training package. The message gives the problem and the next step. */
 export class PackageRefused extends LabelsRefused {
   override readonly name = "PackageRefused";

@@ -2,7 +2,7 @@
 
 import { Dataset, type File, Group } from "h5wasm/node";
 import { stringsAttribute } from "./label_texts.ts";
-import { LabelsRefused } from "./refusal.ts";
+import { LabelsUnsupported } from "./refusal.ts";
 
 /** The first format that stores its tables as columns. sleap-io reads it from 0.10. */
 export const COLUMN_FORMAT = 3;
@@ -26,7 +26,7 @@ export function slpFormat(file: File): number | undefined {
 /**
  * Accepts any HDF5 file that is not an `.slp` file, such as a video.
  *
- * @throws {LabelsRefused} If its format, a feature that it requires or its compression is unsupported.
+ * @throws {LabelsUnsupported} If its format, a feature that it requires or its compression is unsupported.
  */
 export function requireSupportedFormat(file: File, path: string): void {
   const group = metadataGroup(file);
@@ -36,14 +36,14 @@ export function requireSupportedFormat(file: File, path: string): void {
     "Upgrade sleap-rtc if a newer release reads it, or save it in format 3.0 or earlier.";
   if (format >= FORMAT_LIMIT) {
     const version = Number.isInteger(format) ? format.toFixed(1) : format;
-    throw new LabelsRefused(
+    throw new LabelsUnsupported(
       `${path} has SLEAP's format ${version}, which this release cannot read. ${advice}`,
     );
   }
   const unknown = stringsAttribute(group, "required_features")
     .filter((feature) => !KNOWN_FEATURES.has(feature));
   if (unknown.length > 0) {
-    throw new LabelsRefused(
+    throw new LabelsUnsupported(
       `${path} requires features of SLEAP's format that this release cannot read: ` +
         `${
           quoted(unknown)
@@ -53,7 +53,7 @@ export function requireSupportedFormat(file: File, path: string): void {
   const filter = tableDatasets(file).flatMap(({ filters }) => filters)
     .find(({ id }) => id > BUILT_IN_FILTER_MAX);
   if (filter === undefined) return;
-  throw new LabelsRefused(
+  throw new LabelsUnsupported(
     `${path} uses the compression ${quoted([filter.name || `HDF5 filter ${filter.id}`])}, which ` +
       "sleap-rtc cannot read. Save it again with gzip, or without compression.",
   );
