@@ -36,7 +36,9 @@ def store_as_columns(file: h5py.File, nodes: list[str]) -> None:
     attributes.update(
         json=np.bytes_(json.dumps(metadata)), format_id=3.0, required_features=["skeletons_json"]
     )
-    file["skeletons_json"] = np.bytes_(json.dumps([{"nodes": nodes, "edges": [], "symmetries": []}]))
+    file["skeletons_json"] = np.bytes_(
+        json.dumps([{"nodes": nodes, "edges": [], "symmetries": []}])
+    )
 
 
 path, count, version = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
