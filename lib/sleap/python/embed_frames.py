@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 try:
     import sleap_io as sio
     from sleap_io.io import slp
-    from sleap_io.io.video_reading import MediaVideo, VideoBackend
+    from sleap_io.io.video_reading import MediaVideo
 except ImportError:
     sys.exit(3)
 
@@ -86,12 +86,14 @@ def keep_colour() -> None:
 
     The package still calls the video grey, and a worker gives its colour to models that take it.
     """
-    plain = VideoBackend.get_frame
+    # From sleap-io 0.10, this method reads grey frames without calling that of its base class.
+    plain = MediaVideo.get_frame
     starts_grey: dict[str, bool] = {}
 
-    def get_frame(backend: Any, frame: int) -> Any:
-        if not (isinstance(backend, MediaVideo) and backend.has_frame(frame) and backend.grayscale):
-            return plain(backend, frame)
+    def get_frame(backend: Any, frame: int, **options: Any) -> Any:
+        is_whole = options.get("downscale", 1) == 1
+        if not (is_whole and backend.has_frame(frame) and backend.grayscale):
+            return plain(backend, frame, **options)
         if backend.filename not in starts_grey:
             first = MediaVideo(backend.filename, plugin=backend.plugin)
             starts_grey[backend.filename] = first.detect_grayscale()
@@ -100,7 +102,7 @@ def keep_colour() -> None:
         has_colour = abs(few[..., 1:] - few[..., :1]).max() > ROUNDING_LEVELS
         return picture if has_colour and starts_grey[backend.filename] else picture[..., [0]]
 
-    VideoBackend.get_frame = get_frame
+    MediaVideo.get_frame = get_frame
 
 
 def has_fallen_short(backend: Any, frame: int) -> bool:
