@@ -3,7 +3,7 @@
  * expand to more memory than any machine has.
  */
 
-import { type Dataset, type Group, Module } from "h5wasm/node";
+import { Dataset, type Group, type Metadata, Module } from "h5wasm/node";
 import { LabelsRefused } from "./refusal.ts";
 
 /** Maximum attribute size. SLEAP's have up to 64 kB. Higher: untrusted labels use more memory. */
@@ -13,10 +13,21 @@ const ATTRIBUTE_BYTES_MAX = 16 * 1024 ** 2;
  * memory; lower: a thousand image-sequence videos fail.
  */
 const LIST_BYTES_MAX = 256 * 1024 ** 2;
+/** The least that one value of an attribute counts for, which limits their number. */
+const VALUE_BYTES = 256 * 1024;
 /** Maximum strings in a list, such as the list of videos. */
 export const TEXTS_MAX = 5_000;
 /** Variable-length strings per read. Higher: more memory. */
 const TEXTS_AT_ONCE = 16;
+/** HDF5's number for this character set. */
+const UTF8 = 1;
+
+/** h5py declares all bytes as ASCII, which the library decodes as Latin-1. SLEAP's JSON is UTF-8. */
+class Utf8Dataset extends Dataset {
+  override get metadata(): Metadata {
+    return { ...super.metadata, cset: UTF8 };
+  }
+}
 
 /**
  * Returns the string attribute `name` of `object`, if it has one.
@@ -32,11 +43,27 @@ export function stringAttribute(object: Group | Dataset, name: string): string |
 }
 
 /**
+ * Returns the values of an attribute that is a list or one value, as strings.
+ *
+ * @throws {LabelsRefused} If it is too large.
+ */
+export function stringsAttribute(object: Group, name: string): string[] {
+  const attribute = object.attrs[name];
+  if (attribute === undefined) return [];
+  const { size, total_size: count } = attribute.metadata;
+  if (count === 0) return [];
+  // Every value of variable length may refer to one long string that is stored once.
+  requireAtMost(ATTRIBUTE_BYTES_MAX, count * Math.max(size, VALUE_BYTES), `${object.path} ${name}`);
+  return [attribute.json_value].flat().map(String);
+}
+
+/**
  * Returns the strings of a scalar or one-dimensional dataset.
  *
  * @throws {LabelsRefused} If it has another type or shape, or is too large.
  */
-export function textsIn(list: Dataset, rowsMax = TEXTS_MAX): string[] {
+export function textsIn(stored: Dataset, rowsMax = TEXTS_MAX): string[] {
+  const list = new Utf8Dataset(stored.file_id, stored.path);
   const { type, shape, size, vlen, chunks } = list.metadata;
   const rows = shape?.[0] ?? 1;
   // An empty list can have any type: h5py and h5wasm make it numeric.
