@@ -33,7 +33,7 @@ import { findCrowd } from "./label_requirements.ts";
 
 /** The weights that sleap-nn, its exports and SLEAP 1.4 leave in a model's folder. */
 const WEIGHTS =
-  /\.ckpt$|^model\.(onnx|trt)$|^((best|final|initial|latest)_model|model\.epoch\d+)\.h5$/i;
+  /\.ckpt$|^model\.(onnx|trt|safetensors)$|^((best|final|initial|latest)_model|model\.epoch\d+)\.h5$/i;
 /** The configurations that a trainer saves in a model's folder. */
 const SAVED_CONFIG = /^(training|initial)_config\./;
 /** The name of a model on Hugging Face, with or without its owner. */

@@ -13,6 +13,7 @@ import { chooseSnapshots, isEditable } from "../../files/core/snapshot.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import type { PreparedJob, SentJob } from "../../planning/input_option.ts";
 import type { JobDescription, JobOptions } from "../../planning/job_description.ts";
+import { withTrainerNeed } from "../../planning/job_need.ts";
 import {
   type BatchPlan,
   buildRequest,
@@ -266,10 +267,12 @@ export async function requestOfInput(
  */
 async function requestWithVideos(
   given: JobOptions,
-  job: PreparedJob,
+  prepared: PreparedJob,
   context: RequestPlace & Pick<PlanContext, "env" | "tell"> & { readonly isDryRun?: boolean },
   options: LinkedOptions,
 ): Promise<PreparedRequest> {
+  // Only the mounts of workers that can run the job count.
+  const job = await withTrainerNeed(prepared);
   const { videos = [], videoNotes = [] } = job;
   const { env, tell, isDryRun = false } = context;
   const requestFor = (sent: SentJob) => buildRequest(given, job, context, sent);

@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import { jobIdSchema, sha256Schema } from "../name/name.ts";
-import { trainerVersionSchema } from "./run.ts";
+import { trainerNeedSchema, trainerVersionSchema } from "./run.ts";
 
 /** Models under one name. A pipeline has at most two steps. */
 export const PUBLISHED_STEPS_MAX = 2;
@@ -36,6 +36,8 @@ export const publicationSchema = z.object({
   /** The type of each step. */
   types: z.array(z.string().max(64)).min(1).max(PUBLISHED_STEPS_MAX),
   trainer_version: trainerVersionSchema.optional(),
+  /** Set if some supported trainers cannot run it. */
+  trainer_need: trainerNeedSchema.optional(),
   labelled_frames: z.int().min(0).optional(),
   /** Absent if it may be too good. */
   error_median_px: z.number().min(0).optional(),

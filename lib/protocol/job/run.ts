@@ -105,6 +105,16 @@ export const trainerVersionSchema = z.string().regex(
   "Must be a version, such as 0.3.5",
 );
 
+/** Maximum length of a need's reason, which must fit into a worker's refusal. */
+export const NEED_REASON_MAX = 400;
+
+/** The oldest version of the trainer that can use a job's inputs. `reason` follows "because". */
+export const trainerNeedSchema = z.object({
+  version: trainerVersionSchema,
+  reason: z.string().max(NEED_REASON_MAX),
+});
+export type TrainerNeed = z.infer<typeof trainerNeedSchema>;
+
 /** Identifies one run of a job, with everything needed to start the next. */
 export const runOrderSchema = z.object({
   number: z.int().min(1).max(RUNS_MAX),
@@ -118,6 +128,8 @@ export const runOrderSchema = z.object({
   suspects: needsSchema.shape.suspects.unwrap().exactOptional(),
   /** The version of the trainer that wrote the run's checkpoints, configurations or models. */
   preferred_trainer: trainerVersionSchema.exactOptional(),
+  /** Set by a keeper: the need of the models that it has added, which their job's owner could not read. */
+  trainer_need: trainerNeedSchema.exactOptional(),
   /** Set by the run's worker: the version that it uses. In a keeper's copy, that of the checkpoints. */
   chosen_trainer: trainerVersionSchema.exactOptional(),
   /** Absent in jobs from clients that predate tasks. */

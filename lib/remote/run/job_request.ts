@@ -30,6 +30,9 @@ import type { WorkerConstraints } from "./worker_choice.ts";
  */
 const EXPECTED_FILES = 8;
 
+/** The fields of a specification that follow from its inputs, and so do not tell two jobs apart. */
+export const NEED_FIELDS: readonly string[] = ["trainer_need", "labels_format"];
+
 /** A job as the user gave it, before its videos are packed or added to the uploads. */
 export interface OriginalJob
   extends Pick<JobRequest, "spec" | "packagePath" | "others" | "unpacked" | "madeOf"> {
@@ -205,7 +208,8 @@ export function requestDigest(
   const own = original?.modelJob === undefined
     ? inputs
     : inputs.files.filter(({ path }) => !isModelInput(path, spec));
-  return sha256OfText(JSON.stringify([spec, own]));
+  const fields = Object.entries(spec).filter(([name]) => !NEED_FIELDS.includes(name));
+  return sha256OfText(JSON.stringify([Object.fromEntries(fields), own]));
 }
 
 /** Returns whether an input is a file of a trained model. */

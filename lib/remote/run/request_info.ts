@@ -19,6 +19,7 @@ import {
   inputFiles,
   isModelInput,
   type JobRequest,
+  NEED_FIELDS,
   type OriginalJob,
   userPathOf,
 } from "./job_request.ts";
@@ -32,7 +33,14 @@ import {
 /** Unlisted images that are read. Higher: jobs on long mounted sequences start later. */
 const SAMPLED_FILES_MAX = 4_000;
 /** Fields of a specification that only say how files travel. */
-const TRANSFER_FIELDS = ["package", "models", "videos", "restore_source_videos", "long_frames"];
+const TRANSFER_FIELDS = [
+  "package",
+  "models",
+  "videos",
+  "restore_source_videos",
+  "long_frames",
+  ...NEED_FIELDS,
+];
 /** Options that do not change predictions. */
 const NEUTRAL_OPTIONS = ["run_name", "batch_size", "maps"];
 

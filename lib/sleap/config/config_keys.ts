@@ -56,26 +56,37 @@ export function unknownKeyFault(text: string, version: string): ConfigFault | un
   const yaml = readYaml(text);
   if ("reason" in yaml) return undefined;
   const sections = acceptedKeys(version);
-  const path = unknownPath(yaml.value, [], sections);
-  return path && { line: yaml.lineOf(path), message: explain(path, version, sections) };
+  const [first] = unknownIn(yaml.value, [], sections);
+  if (first === undefined) return undefined;
+  return { line: yaml.lineOf(first.path), message: explain(first.path, version, sections) };
 }
 
-function unknownPath(
+/** A key that a release does not have. */
+export interface UnknownKey {
+  readonly path: readonly string[];
+  readonly value: unknown;
+}
+
+/** Returns all keys of a configuration that `version` rejects, without those within them. */
+export function unknownKeys(text: string, version: string): UnknownKey[] {
+  const yaml = readYaml(text);
+  return "reason" in yaml ? [] : [...unknownIn(yaml.value, [], acceptedKeys(version))];
+}
+
+function* unknownIn(
   value: unknown,
   path: readonly string[],
   sections: Sections,
-): readonly string[] | undefined {
+): Generator<UnknownKey> {
   const names = sections.get(path.join("."));
-  if (names === undefined) return undefined;
+  if (names === undefined) return;
   for (const [name, inner] of Object.entries(sectionSchema.safeParse(value).data ?? {})) {
     const isMerge = name === MERGE_KEY;
-    if (!isMerge && !names.includes(name)) return [...path, name];
+    if (!isMerge && !names.includes(name)) yield { path: [...path, name], value: inner };
     for (const section of isMerge ? [inner].flat() : [inner]) {
-      const found = unknownPath(section, isMerge ? path : [...path, name], sections);
-      if (found !== undefined) return found;
+      yield* unknownIn(section, isMerge ? path : [...path, name], sections);
     }
   }
-  return undefined;
 }
 
 function explain(path: readonly string[], version: string, sections: Sections): string {

@@ -8,6 +8,7 @@ import { isSystemFile } from "../../base/system_file.ts";
 import { areSameStage, bodyPartCountIn, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
 import { readSavedTraining } from "../config/saved_training.ts";
 import { writerVersion } from "../config/writer_version.ts";
+import { SAFETENSORS_NAME } from "../runner/model_need.ts";
 import type { ModelFiles } from "../runner/runner.ts";
 import { type InputFile, InputRefused } from "./input_bundle.ts";
 
@@ -174,11 +175,16 @@ export async function findModels(
       }
       names.push(name);
     }
-    if (isModel(names)) models.push({ folder: path, names: names.toSorted() });
+    if (isModel(names)) models.push({ folder: path, names: withOneWeights(names).toSorted() });
     else for (const inner of folders.toSorted()) await visit(inner, depth + 1);
   };
   await visit(folder, 0);
   return models;
+}
+
+/** sleap-nn 0.4 prefers the export and 0.3 the checkpoint, so with both the poses could depend on the worker. */
+function withOneWeights(names: readonly string[]): readonly string[] {
+  return names.includes("best.ckpt") ? names.filter((name) => name !== SAFETENSORS_NAME) : names;
 }
 
 /** The model's files to send, and the folder that they will be in among the job's inputs. */

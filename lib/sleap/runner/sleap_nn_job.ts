@@ -4,7 +4,11 @@ import { z } from "zod";
 import { utf8Length } from "../../base/utf8.ts";
 import { jobFields, runNameSchema } from "../../protocol/job/job_spec.ts";
 import { relativePathSchema } from "../../protocol/job/manifest.ts";
-import { DEPENDENCIES_MAX, trainerVersionSchema } from "../../protocol/job/run.ts";
+import {
+  DEPENDENCIES_MAX,
+  trainerNeedSchema,
+  trainerVersionSchema,
+} from "../../protocol/job/run.ts";
 import { SENT_KEYS } from "../config/config_files.ts";
 import { EXPORT_FORMATS } from "./prediction_export.ts";
 import { predictionShape, trackingOptionsSchema } from "./tracking_option.ts";
@@ -53,6 +57,8 @@ const sleapNnFields = {
   ...jobFields,
   /** The only version of sleap-nn that may run it. */
   trainer_version: trainerVersionSchema.optional(),
+  /** Set if its inputs rule out some supported versions. */
+  trainer_need: trainerNeedSchema.optional(),
   /**
    * Set if the labels are a temporary package made from the owner's videos, so the results must
    * refer to those videos. `if_possible` if the owner can recover the package, as from an archive.

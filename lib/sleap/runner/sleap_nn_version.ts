@@ -6,8 +6,16 @@ import { untestedShortcuts } from "./shortcut.ts";
 /** Earlier versions have faults that no patch can fix. Their models and configurations still work. */
 export const OLDEST_SUPPORTED = "0.3.5";
 
+/** The first release that reads `model.safetensors`, and whose sleap-io reads labels in format 3.0. */
+export const NEXT_GENERATION = "0.4.0";
+
+/** Returns whether a trainer is known to be `oldest` or newer. A pre-release counts as its release. */
+export function isAtLeast(version: string | undefined, oldest: string): boolean {
+  return version !== undefined && compareVersions(version, oldest) >= 0;
+}
+
 export function isSupported(version: string): boolean {
-  return compareVersions(version, OLDEST_SUPPORTED) >= 0;
+  return isAtLeast(version, OLDEST_SUPPORTED);
 }
 
 /** Returns whether a trainer predicts, tracks and saves with the calls that `spool_writer.py` diverts. */
