@@ -58,6 +58,12 @@ export function refusalFailure(worker: PeerId, refusal: JobRefusedAnswer): Failu
   );
 }
 
+/** A lasting refusal that follows from what `worker` says about itself, without asking it. */
+export function lastingRefusalBy(worker: PeerId, text: string): Failure {
+  const reasons = [{ worker, text }];
+  return new RefusedByWorkers(textOf(reasons), reasons, [], true);
+}
+
 /** Combines the failures of several workers into one. */
 export function refusalOfAll(failures: readonly Failure[]): Failure {
   const refusals = failures.filter((failure) => failure instanceof RefusedByWorkers);

@@ -18,6 +18,7 @@ import {
   type SuggestionQuery,
 } from "./review/review_source.ts";
 import type { PhaseCount } from "../../protocol/job/progress.ts";
+import type { LabelsUse } from "../runner/labels_use.ts";
 import type { LabelAnswer, LabelMessage, LabelQuery } from "./label_thread.ts";
 import { type PoseOutline, poseOutlineSchema } from "./core/pose_outline.ts";
 import {
@@ -40,6 +41,7 @@ import {
   type TableTarget,
   TableUnwritable,
 } from "./tables/core/table_result.ts";
+import type { FormatSurvey } from "./training_package/format_loss.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
 import type { ListedVideo } from "./training_package/video_list.ts";
 
@@ -72,10 +74,20 @@ const predictionsSchema = z.object({
   hasLabels: z.literal(true).exactOptional(),
 });
 
+const surveySchema = z.object({ loss: z.string().optional(), occludedPoints: countSchema });
+
 const FAULTS = { refused: LabelsRefused, damaged: LabelsDamaged, unwritable: TableUnwritable };
 
 /** A video with its index in the labels' list. */
 export type IndexedVideo = ListedVideo & { readonly index: number };
+
+/** Labels, and the copy of them that a trainer opens. */
+export interface LabelsCopy {
+  readonly source: string;
+  readonly target: string;
+  /** Whether `source` is in format 3, and the trainer needs an older one. */
+  readonly isConverted?: boolean;
+}
 
 /** The thread has ended by itself, which says nothing about the labels. */
 export class ReaderCrashed extends Error {
@@ -125,10 +137,15 @@ export class ForeignLabels implements AsyncDisposable {
 
   /** Writes `target`: the labels at `source`, with other files for the videos at the given positions. */
   async relinkVideos(
-    paths: { readonly source: string; readonly target: string },
+    { isConverted = false, ...paths }: LabelsCopy,
     replacements: ReadonlyMap<number, readonly string[]>,
   ): Promise<void> {
-    await this.#ask({ type: "relink_videos", ...paths, replacements }, z.undefined());
+    await this.#ask({ type: "relink_videos", ...paths, replacements, isConverted }, z.undefined());
+  }
+
+  /** Returns what an older format would mean for a job, or `undefined` if `file` is in one. */
+  async surveyFormat(file: string, use: LabelsUse): Promise<FormatSurvey | undefined> {
+    return await this.#ask({ type: "survey_format", file, use }, surveySchema.optional());
   }
 
   /** The shapes that SLEAP may have recorded for a video. Calls may overlap; after a failure all fail. */

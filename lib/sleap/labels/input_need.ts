@@ -1,14 +1,17 @@
-/** Reads which sleap-nn the models among a job's inputs need. Laptops, keepers and workers all ask. */
+/** Reads which sleap-nn a job's inputs need. Laptops, keepers and workers all ask. */
 
 import { posix } from "node:path";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
-import type { TrainerNeed } from "../../protocol/job/run.ts";
+import { NEED_REASON_MAX, type TrainerNeed } from "../../protocol/job/run.ts";
 import { greatestNeed, modelNeed } from "../runner/model_need.ts";
+import { runnerJobOf } from "../runner/registry.ts";
 import { sleapNn } from "../runner/sleap_nn.ts";
 import { NEXT_GENERATION } from "../runner/sleap_nn_version.ts";
 import { type InputFile, InputRefused } from "./input_bundle.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "./model_metrics.ts";
+import type { FormatSurvey } from "./training_package/format_loss.ts";
+import { isLabels } from "./training_package/signature.ts";
 
 const EXPORT_METADATA = "export_metadata.json";
 
@@ -31,6 +34,26 @@ export async function readModelsNeed(
     }
   }
   return greatestNeed(needs);
+}
+
+/** Returns those of `files` that the job may open as labels. */
+export async function labelsAmong(
+  spec: JobSpec,
+  files: readonly InputFile[],
+): Promise<InputFile[]> {
+  const named = runnerJobOf(spec).inputs.filter(({ isLabels }) => isLabels);
+  const labels: InputFile[] = [];
+  for (const file of files.filter(({ path }) => named.some((one) => one.path === path))) {
+    if (await isLabels(file.local)) labels.push(file);
+  }
+  return labels;
+}
+
+/** Returns the need of the labels at `path`, if they would lose something in an older format. */
+export function labelsNeed(path: string, { loss }: FormatSurvey): TrainerNeed | undefined {
+  if (loss === undefined) return undefined;
+  const reason = `only SLEAP's format 3.0 can hold all of ${posix.basename(path)}: it has ${loss}`;
+  return { version: NEXT_GENERATION, reason: reason.slice(0, NEED_REASON_MAX).toWellFormed() };
 }
 
 /**

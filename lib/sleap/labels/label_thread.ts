@@ -4,6 +4,7 @@ import { parentPort } from "node:worker_threads";
 import { errorMessage } from "../../base/error_message.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { PhaseCount } from "../../protocol/job/progress.ts";
+import type { LabelsUse } from "../runner/labels_use.ts";
 import { thinnedCounts } from "../runner/thinned_counts.ts";
 import { type PathPair, pathTranslator } from "../../text/path_translation.ts";
 import type { ReviewQuery, SuggestionQuery } from "./review/review_source.ts";
@@ -12,7 +13,9 @@ import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions, readPoses } from "./prediction_preview.ts";
 import type { PoseRange } from "./preview_schema.ts";
 import { type TableTarget, TableUnwritable } from "./tables/core/table_result.ts";
+import { surveyFormat } from "./training_package/format_loss.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
+import { writeOlderFormat } from "./training_package/older_format.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
 import { listVideos, relinkVideos } from "./training_package/video_list.ts";
@@ -50,7 +53,11 @@ export type LabelQuery =
     readonly source: string;
     readonly target: string;
     readonly replacements: ReadonlyMap<number, readonly string[]>;
+    /** Whether `source` is in format 3, and `target` must be in an older one. */
+    readonly isConverted: boolean;
   }
+  /** What a job would lose if `file` were converted to an older format. */
+  | { readonly type: "survey_format"; readonly file: string; readonly use: LabelsUse }
   /** The shapes that SLEAP may have recorded for the video `file`. */
   | { readonly type: "shapes"; readonly file: string; readonly dataset: string | undefined }
   /** Rewrite the paths in each of `files`, and count the video paths that did not fit. */
@@ -111,7 +118,9 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       });
     }
     case "relink_videos":
-      return await relinkVideos(query, query.replacements);
+      return await (query.isConverted ? writeOlderFormat : relinkVideos)(query, query.replacements);
+    case "survey_format":
+      return await surveyFormat(query.file, query.use);
     case "shapes": {
       const { readShapes } = await import("./videos/video_shape.ts");
       return await readShapes(query.file, query.dataset);

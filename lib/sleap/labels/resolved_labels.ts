@@ -3,7 +3,7 @@
 import { basename, dirname, join } from "node:path";
 import { padPathFor, type PathPair } from "../../text/path_translation.ts";
 import { nameOf, parentOf } from "../runner/foreign_path.ts";
-import type { ForeignLabels, IndexedVideo } from "./foreign_labels.ts";
+import type { ForeignLabels, IndexedVideo, LabelsCopy } from "./foreign_labels.ts";
 
 /** The folder within a job's own that holds one numbered folder for each rewritten labels file. */
 export const RESOLVED_NAME = "resolved";
@@ -19,10 +19,11 @@ export interface PlacedVideo extends IndexedVideo {
  * the paths in it back for results.
  */
 export async function writeResolved(
-  { source, target }: { readonly source: string; readonly target: string },
+  copy: LabelsCopy,
   videos: readonly PlacedVideo[],
   reader: ForeignLabels,
 ): Promise<PathPair[]> {
+  const { target } = copy;
   await Deno.mkdir(dirname(target), { recursive: true, mode: 0o700 });
   const replacements = new Map<number, readonly string[]>();
   const names = new Map<string, string>();
@@ -44,6 +45,6 @@ export async function writeResolved(
     }
     replacements.set(index, pairs.map(({ here, there }) => padPathFor(here, there)));
   }
-  await reader.relinkVideos({ source, target }, replacements);
+  await reader.relinkVideos(copy, replacements);
   return [...names].map(([here, there]) => ({ here, there }));
 }

@@ -59,6 +59,8 @@ const sleapNnFields = {
   trainer_version: trainerVersionSchema.optional(),
   /** Set if its inputs rule out some supported versions. */
   trainer_need: trainerNeedSchema.optional(),
+  /** Set if some labels are in format 3. A worker that cannot convert them refuses the unknown field. */
+  labels_format: z.literal(3).optional(),
   /**
    * Set if the labels are a temporary package made from the owner's videos, so the results must
    * refer to those videos. `if_possible` if the owner can recover the package, as from an archive.

@@ -79,7 +79,7 @@ export function configRefusal(
       const writer = writerVersion(text);
       const upgrade = writer === undefined || isAtLeast(installed, writer)
         ? ""
-        : `. It is from sleap-nn ${writer}. To use it unchanged, ${installAdvice(writer)}`;
+        : ` (to use this configuration of ${writer} unchanged, ${installAdvice(writer)})`;
       return `${place} (${config.modelType}), line ${unknown.line}: ${unknown.message}${upgrade}`;
     }
     if (program?.lacksTransformers && valueAt(settingsIn(text), PRETRAINED_BACKBONE)) {

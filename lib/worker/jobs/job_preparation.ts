@@ -44,6 +44,7 @@ import {
 } from "../inputs/worker_videos.ts";
 import { RenderCheck } from "../trainer/render_check.ts";
 import { CheckedInputs } from "./checked_inputs.ts";
+import { fitInputsToTrainer } from "./trainer_fit.ts";
 
 /** Timeout for the checks at reservation. It is shorter than the time that clients wait. */
 const CHECK_MS = 8 * SECOND_MS;
@@ -60,11 +61,11 @@ const NOTE_LENGTH_MAX = 4_000;
 
 /** The labels of a job, ready for its trainer. */
 export interface PreparedLabels {
-  /** Relinked copies of labels with external videos, keyed by the original's input path. */
+  /** Copies of labels with external videos or too new a format, keyed by the original's input path. */
   readonly copies: ReadonlyMap<string, string>;
   /** The paths by which results should refer to the videos. */
   readonly videoNames: readonly PathPair[];
-  /** One sentence for each video that the worker chose a file for. */
+  /** One sentence for each converted file, and for each video that the worker chose a file for. */
   readonly notes: readonly string[];
   /** The files of the videos that the trainer reads on a mount. */
   readonly mountedFiles: readonly MountedFile[];
@@ -245,7 +246,7 @@ export class JobPreparation {
    * Reads the uploaded labels, resolves their videos again and relinks the labels to them.
    *
    * @param ended Aborted when the result is no longer needed.
-   * @throws {Error} If a video is not found, or the labels cannot be read.
+   * @throws {Error} If a video is not found, the labels cannot be read, or the trainer is too old for an input.
    */
   async prepareLabels(
     client: PeerId,
@@ -273,6 +274,9 @@ export class JobPreparation {
     await using reader = new ForeignLabels();
     const uploads = { folder: folder.inputs, paths: pathsBelow(folder.inputs) };
     const listed = await listJobVideos(spec, { uploads, reader });
+    const name = runnerCalled(spec.runner)?.program?.name;
+    const version = name === undefined ? undefined : this.#programsFor(spec)[name]?.version;
+    const conversions = await fitInputsToTrainer(spec, version, { uploads, reader });
     const videos = await this.#resolve(listed, { client, spec, uploads, reader });
     const refusal = await this.#videos.refusal(videos);
     if (refusal !== undefined) throw new Error(refusal.reason);
@@ -285,7 +289,9 @@ export class JobPreparation {
     const { origins = [] } = await folder.manifest() ?? {};
     const origin = (path: string | undefined) =>
       path && originalPath(relative(folder.inputs, path).replaceAll(sep, "/"), origins);
-    for (const [labels, own] of Map.groupBy(videos, (video) => video.labels)) {
+    const byLabels = Map.groupBy(videos, (video) => video.labels);
+    for (const labels of new Set([...byLabels.keys(), ...conversions.keys()])) {
+      const own = byLabels.get(labels) ?? [];
       const target = join(folder.path, RESOLVED_NAME, String(copies.size), basename(labels));
       const placed = own.map(({ index, files, shape, source, match }) => ({
         shape,
@@ -296,11 +302,12 @@ export class JobPreparation {
         paths: match?.paths,
       }));
       const source = join(folder.inputs, labels);
-      names.push(await writeResolved({ source, target }, placed, reader));
+      const isConverted = conversions.has(labels);
+      names.push(await writeResolved({ source, target, isConverted }, placed, reader));
       copies.set(labels, target);
     }
     await linkMountedVideos(videos, folder);
-    const notes = new Set<string>();
+    const notes = new Set(conversions.values());
     const learntMaps = new Map<string, PathMap>();
     const mounted = new Map<string, MountedFile>();
     for (const { match, ...video } of videos) {

@@ -28,7 +28,7 @@ import { labelsOf, type PreparedLabels } from "./job_preparation.ts";
 const CONFIG_BYTES_MAX = 4 * 1024 ** 2;
 
 /**
- * Returns the paths to give the trainer: `copies`, and padded paths for the other labels. The
+ * Returns the paths to give the trainer: those of `copies` or else of the uploaded labels. Their
  * padding leaves room in the results to write the owner's path in place.
  */
 export async function withPaddedPaths(
@@ -37,12 +37,13 @@ export async function withPaddedPaths(
   spec: JobSpec,
 ): Promise<ReadonlyMap<string, string>> {
   const { origins = [] } = await folder.manifest() ?? {};
-  const paths = new Map<string, string>();
+  const paths = new Map(copies);
   for (const path of labelsOf(spec)) {
     const place = originalPath(path, origins);
-    if (place !== undefined) paths.set(path, padPathFor(join(folder.inputs, path), place));
+    const here = copies.get(path) ?? join(folder.inputs, path);
+    if (place !== undefined) paths.set(path, padPathFor(here, place));
   }
-  return new Map([...paths, ...copies]);
+  return paths;
 }
 
 const namesSchema = z.array(z.tuple([z.string(), z.string()]));
