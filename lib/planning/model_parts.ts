@@ -164,6 +164,8 @@ function predictionPart(training: Training, models: readonly Training[]): JobPar
     maps,
     restore_source_videos,
     trainer_version: training.trainer_version,
+    trainer_need: training.trainer_need,
+    labels_format: training.labels_format,
     next_predictions: training.next_predictions,
     models: [...folders.map(({ to }) => to.slice(0, -1)), ...given],
   });

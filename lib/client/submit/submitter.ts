@@ -271,7 +271,9 @@ export class JobSubmitter {
         const free = this.#workers?.free ?? [];
         return await startOrQueue(first, free, context, { add, watch, signal });
       }
-      const isChecked = this.#header !== undefined && !request.original?.videos?.length;
+      const hasOwnNeeds = Boolean(request.original?.videos?.length) ||
+        "labels_format" in request.spec;
+      const isChecked = this.#header !== undefined && !hasOwnNeeds;
       for (const { copy } of isChecked ? [] : distinctTasks(tasks)) {
         await requireEligible(copy, keeper, signal);
       }
