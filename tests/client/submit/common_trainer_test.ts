@@ -9,12 +9,15 @@ import {
   trainerForShards,
 } from "../../../lib/client/submit/common_trainer.ts";
 import { keepTrainer, preferredFirst } from "../../../lib/remote/run/trainer_preference.ts";
+import { addedModelRefusal } from "../../../lib/remote/run/trainer_refusal.ts";
 import { needsOf } from "../../../lib/remote/run/worker_choice.ts";
 import { type WorkerView, workerViewSchema } from "../../../lib/protocol/worker/worker.ts";
 import { trainerProperties } from "../../../lib/sleap/runner/trainer_info.ts";
 
 const JOB = { kind: "track", runner: "sleap-nn", run_name: "run", package: "clip.mp4" };
 const SINGLE = { ...JOB, models: ["a"] };
+const NEED = { version: "0.4.0", reason: "a model is new" };
+const NEW_MODEL = { ...SINGLE, trainer_need: NEED };
 
 /** Each worker is its versions, followed by `busy` or `plain`. */
 function room(...workers: string[]): WorkerView[] {
@@ -48,12 +51,20 @@ const choices: [workers: string[], spec: typeof SINGLE, version: string | undefi
   [["0.3.6 plain", "0.3.6 plain", "0.3.0"], SINGLE, undefined],
   [["0.3.6+0.3.5", "0.3.5"], SINGLE, "0.3.5"],
   [["0.3.6+0.3.5"], SINGLE, "0.3.6"],
+  [["0.3.5", "0.3.5", "0.4.0a7 busy"], NEW_MODEL, "0.4.0a7"],
+  [["0.3.5", "0.3.6"], NEW_MODEL, undefined],
 ];
 for (const [workers, spec, version] of choices) {
   Deno.test(`shards of ${spec.models.length} models run on ${version} of ${workers}`, () => {
     equal(trainerForShards({ spec }, room(...workers), freePlaces)?.version, version);
   });
 }
+
+Deno.test("a keeper does not offer the model of a training to a worker that is too old for it", () => {
+  const refusals = room("0.3.5", "0.4.0+0.3.5")
+    .map((worker) => addedModelRefusal(NEED, worker)?.slice(0, 28));
+  deepEqual(refusals, ["The job needs sleap-nn 0.4.0", undefined]);
+});
 
 Deno.test("parts name their version", () => {
   const part = { role: "shard", name: "shard", spec: SINGLE } as const;

@@ -81,3 +81,14 @@ Deno.test("a record without codes gets them when it is decoded, also by the comp
     }
   }
 });
+
+Deno.test("a worker of 0.8.0 that refuses a job's need is told to upgrade", () => {
+  const reasonFor = (problem: string) => {
+    const reason = `The job is not valid for the worker's sleap-nn runner: ${problem}`;
+    return sentences.codedRefusal({ reason }).reason.split("; ").at(-1);
+  };
+  const upgrade = "upgrade sleap-rtc on that worker";
+  deepEqual(reasonFor('Unrecognized key: "labels_format"'), upgrade);
+  deepEqual(reasonFor('Unrecognized keys: "trainer_need", "labels_format"'), upgrade);
+  ok(reasonFor('Unrecognized key: "epohcs"')?.endsWith('"epohcs"'));
+});

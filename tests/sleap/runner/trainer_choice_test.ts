@@ -25,6 +25,9 @@ const TRACK = { ...JOB, kind: "track", models: ["a"] };
 /** Only a release whose keys are not listed accepts it. */
 const TRAIN = { ...JOB, kind: "train", config_content: `${FULL_CONFIG}new_key: 1\n` };
 
+const NEED = { version: "0.4.0", reason: "a model is new" };
+const NEW_MODEL = { ...TRACK, trainer_need: NEED };
+
 const installation = (version: string) => ({
   path: `/${version}/sleap-nn`,
   python: `/${version}/python`,
@@ -49,6 +52,14 @@ const choices: [what: string, spec: JobSpec, has: string, chosen?: string, broke
   ["the newest without the writer", preferring(TRACK, "0.3.7"), "0.3.5 0.3.6", "0.3.6"],
   ["one that knows every key", preferring(TRAIN, "0.3.5"), "0.3.5 0.3.6", "0.3.6"],
   ["the pinned one", withRun({ ...TRACK, trainer_version: "0.3.5" }), "0.3.5 0.3.6", "0.3.5"],
+  ["one that its inputs need", preferring(NEW_MODEL, "0.3.5"), "0.3.5 0.4.0a7", "0.4.0a7"],
+  [
+    "one that a keeper's model needs, even if it is broken",
+    withRun(TRACK, { trainer_need: NEED }),
+    "0.3.5 0.4.1",
+    "0.4.1",
+    "0.4.1",
+  ],
   ["one that works", preferring(TRACK, "0.3.6"), "0.3.5 0.3.6", "0.3.5", "0.3.6"],
   ["a broken one, to explain the refusal", withRun(TRAIN), "0.3.5 0.3.6", "0.3.6", "0.3.6"],
   [
@@ -67,6 +78,25 @@ for (const [what, spec, has, chosen, broken] of choices) {
     deepEqual({ ...bound, run: undefined }, { ...spec, run: undefined });
   });
 }
+
+Deno.test("a worker whose sleap-nn is too old for a job says why, and how to upgrade", () => {
+  const refusal = (spec: JobSpec, has: Parameters<typeof trainerRefusal>[2]) =>
+    trainerRefusal(sleapNn.jobOf(spec), spec, has) ?? "";
+  const tooOld =
+    /needs sleap-nn 0\.4\.0 or newer, because a model is new.* 0\.3\.5; .* install 0\.4\.0/;
+  const exporting = { ...NEW_MODEL, models: [], export: ["nwb"], export_only: true };
+  const training = { ...TRAIN, config_content: FULL_CONFIG, trainer_need: NEED };
+  for (const spec of [NEW_MODEL, exporting, training, withRun(TRACK, { trainer_need: NEED })]) {
+    match(refusal(spec, installed("0.3.5")), tooOld);
+    equal(refusal(spec, installed("0.4.0a7")), "");
+  }
+  match(refusal({ ...NEW_MODEL, trainer_version: "0.3.5" }, installed("0.3.5 0.4.0")), tooOld);
+  const unknown = rankInstallations([{ path: "/sleap-nn" }]);
+  match(refusal(NEW_MODEL, unknown), /would run on an unknown version/);
+  const config_content = "sleap_nn_version: 0.4.1\n" +
+    TRAIN.config_content.replace(/^sleap_nn_version.*\n/m, "");
+  match(refusal({ ...TRAIN, config_content }, installed("0.3.5")), /"new_key".* install 0\.4\.1/);
+});
 
 Deno.test("a job's stages and warm process use its version's Python", () => {
   const all = { ...EXECUTABLES, ...installed("0.3.5 0.3.6") };
