@@ -19,8 +19,10 @@ import { readWarnings } from "../sleap/labels/result_warnings.ts";
 import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
 import {
   isExportedFile,
+  isFramesCheckpoint,
   isPartialPredictions,
   isPredictionsFile,
+  isUnfinishedPoses,
   isWarningsFile,
   marksModelFolder,
   MODEL_LOG_NAME,
@@ -123,7 +125,7 @@ const resultSchema = z.object({ path: z.string(), bytes: z.number(), sha256: z.s
 const provenanceSchema = z.object({
   format: z.literal(1),
   job_id: z.string(),
-  /** Only for a training, and for predictions that lack frames. Absent in the records of earlier releases. */
+  /** Only for a training, and for a prediction that lacks frames or has failed. Absent in the records of earlier releases. */
   outcome: trainingOutcomeSchema.exactOptional(),
   request: requestFactsSchema,
   worker: workerFactsSchema,
@@ -212,8 +214,9 @@ export async function saveProvenance(
       // A result with the record's name keeps it, whatever it contains.
       const isResult = files.some(({ path }) => path === name);
       const reductions = reductionsIn(await readWarnings({ folder, files: group }), stageOutcomes);
-      const isPartial = outcome === "stopped_early" &&
-        group.some(({ path }) => isPartialPredictions(path));
+      const isPartial = outcome === "stopped_early"
+        ? group.some(({ path }) => isPartialPredictions(path))
+        : outcome === "failed";
       const ending = isPartial
         ? outcome
         : isTraining && outcome && await withDivergence(outcome, folder, group);
@@ -275,7 +278,8 @@ function groupByRecord(files: readonly FileEntry[]): Map<string, readonly FileEn
   const modelOf = (path: string) => models.find((model) => path.startsWith(model));
   const loose = paths.filter((path) => modelOf(path) === undefined);
   // A plain trainer may leave files of its own beside the predictions.
-  const main = loose.find(isPredictionsFile) ?? loose.find((path) => !isExportedFile(path)) ??
+  const main = loose.find(isPredictionsFile) ?? loose.find(isUnfinishedPoses) ??
+    loose.find(isFramesCheckpoint) ?? loose.find((path) => !isExportedFile(path)) ??
     loose[0] ?? "";
   return Map.groupBy(files, ({ path }) => {
     const model = modelOf(path);

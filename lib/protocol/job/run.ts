@@ -138,6 +138,8 @@ export const runOrderSchema = z.object({
   note: z.string().max(256 * 1024).exactOptional(),
   /** Set if a worker keeps the task already. Otherwise the run's own worker starts to keep it. */
   is_kept: z.literal(true).exactOptional(),
+  /** Set if the job was stopped before this run. A prediction then only saves the frames so far. */
+  is_stopped: z.literal(true).exactOptional(),
 });
 export type RunOrder = z.infer<typeof runOrderSchema>;
 

@@ -42,7 +42,7 @@ import {
   TableUnwritable,
 } from "./tables/core/table_result.ts";
 import type { FormatSurvey } from "./training_package/format_loss.ts";
-import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
+import { LabelsDamaged, LabelsRefused, LabelsUnsupported } from "./training_package/refusal.ts";
 import type { ListedVideo } from "./training_package/video_list.ts";
 
 /**
@@ -76,7 +76,12 @@ const predictionsSchema = z.object({
 
 const surveySchema = z.object({ loss: z.string().optional(), occludedPoints: countSchema });
 
-const FAULTS = { refused: LabelsRefused, damaged: LabelsDamaged, unwritable: TableUnwritable };
+const FAULTS = {
+  refused: LabelsRefused,
+  damaged: LabelsDamaged,
+  unsupported: LabelsUnsupported,
+  unwritable: TableUnwritable,
+};
 
 /** A video with its index in the labels' list. */
 export type IndexedVideo = ListedVideo & { readonly index: number };

@@ -17,7 +17,7 @@ import { surveyFormat } from "./training_package/format_loss.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { writeOlderFormat } from "./training_package/older_format.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
-import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
+import { LabelsDamaged, LabelsRefused, LabelsUnsupported } from "./training_package/refusal.ts";
 import { listVideos, relinkVideos } from "./training_package/video_list.ts";
 
 /** HDF5's memory limit. Higher: untrusted labels can use more; lower: long image lists fail. */
@@ -87,7 +87,7 @@ export type LabelAnswer =
   | {
     readonly ok: false;
     readonly reason: string;
-    readonly fault: "refused" | "damaged" | "unwritable";
+    readonly fault: "refused" | "damaged" | "unsupported" | "unwritable";
     /** Whether HDF5 itself failed. Its state is then undefined, so the thread must be replaced. */
     readonly isSpent: boolean;
   };
@@ -177,6 +177,9 @@ async function answerTo(query: LabelQuery): Promise<LabelAnswer> {
     const isSpent = error instanceof LabelsDamaged || !(error instanceof LabelsRefused);
     if (error instanceof TableUnwritable) {
       return { ok: false, reason, isSpent, fault: "unwritable" };
+    }
+    if (error instanceof LabelsUnsupported) {
+      return { ok: false, reason, isSpent, fault: "unsupported" };
     }
     const fault = error instanceof LabelsDamaged ? "damaged" : "refused";
     return { ok: false, reason, isSpent, fault };

@@ -46,9 +46,12 @@ const NEEDED = new RegExp(
     // `sleap-nn export`
     "model\\.(onnx|trt)(\\.data|\\.metadata\\.json)?",
     "export_metadata\\.json",
+    // sleap-nn 0.4: shared weights, and the architecture of a pretrained backbone.
+    "model\\.safetensors",
+    "backbone_config\\.json",
   ].map((name) => `^${name}$`).join("|"),
 );
-const HOLDS_WEIGHTS = /^(best|last)\.ckpt$|^best_model\.h5$|^model\.(onnx|trt)$/;
+const HOLDS_WEIGHTS = /^(best|last)\.ckpt$|^best_model\.h5$|^model\.(onnx|trt|safetensors)$/;
 
 /** sleap-nn's smallest network, trained for one step. Its scale makes predictions resize frames. */
 const TRIAL_CONFIG = `data_config: { preprocessing: { scale: 0.5 } }
@@ -69,7 +72,7 @@ export const sleapNn = defineRunner<Training | TrackingRequest>({
   modelFiles: {
     isNeeded: (name) => NEEDED.test(name),
     isModel: (names) => names.some((name) => HOLDS_WEIGHTS.test(name)),
-    wanted: "best.ckpt, last.ckpt, best_model.h5 or model.onnx",
+    wanted: "best.ckpt, last.ckpt, model.safetensors, best_model.h5 or model.onnx",
     trainedFolders: (runName, types) => {
       const count = Math.max(types.length, 1);
       return Array.from(

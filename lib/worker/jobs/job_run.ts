@@ -185,6 +185,9 @@ export class JobRun {
     this.#options = options;
     this.#gpuUuids = options.executables.gpuUuids ?? [];
     this.#heardAt = options.clock.now();
+    // The keeper's own request would come only after the trainer has started to predict.
+    const isStopped = spec.run?.is_stopped === true && options.from.type === "new";
+    if (isStopped && this.#keptFrames === "always") this.#stopRequest = "stop";
     this.verdict = this.#run(spec);
   }
 

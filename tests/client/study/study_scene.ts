@@ -231,7 +231,7 @@ export interface JobFacts {
   readonly linkedVideo?: string | undefined;
   readonly isMerged?: boolean;
   readonly taskId?: JobId;
-  readonly outcome?: "stopped_early";
+  readonly outcome?: "stopped_early" | "failed";
 }
 
 /** One person's computer. */

@@ -14,7 +14,7 @@ import {
 } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse } from "csv-parse/sync";
-import { Dataset, File } from "h5wasm/node";
+import { Dataset, File, Group } from "h5wasm/node";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
@@ -705,6 +705,19 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       ["export_failed", null],
       PLAIN,
     ]);
+  },
+  async "predictions in a later format are refused by name, and keep their table"(
+    { at, run, tables },
+  ) {
+    await run();
+    const file = new File(at(FIRST), "a");
+    const metadata = new Group(file.file_id, "/metadata");
+    metadata.delete_attribute("format_id");
+    metadata.create_attribute("format_id", 4, [], "<d");
+    file.close();
+    const { recordings, problems } = await run();
+    match(problems.join(), /cage1.predictions.slp has SLEAP's format 4\.0,/);
+    deepEqual([recordings[0]?.problem, tables()], ["export_failed", PLAIN]);
   },
   async "a table that another program has open holds only its own recording"(
     { at, run, track, tables },

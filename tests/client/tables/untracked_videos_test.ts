@@ -1,10 +1,12 @@
 /** Tests which videos without predictions an export misses. */
 
 import { deepEqual } from "node:assert/strict";
-import { renameSync, rmSync } from "node:fs";
+import { readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { JobId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { VideoPlace } from "../../../lib/client/local/video_place.ts";
+import { partialRecordsOf } from "../../../lib/client/submit/stopped_predictions.ts";
 import { JobRecords } from "../../../lib/results/job_records.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
@@ -15,7 +17,7 @@ import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { held, keeper, run, task } from "../../keeper/core/tasks.ts";
 import { ROOM } from "../../signaling/rooms/rooms_world.ts";
 import { withFolder } from "../../support/condition.ts";
-import { Laptop, write } from "../study/study_scene.ts";
+import { Laptop, savePoses, write } from "../study/study_scene.ts";
 
 const HISTORIES = {
   running: { runs: [run(1)] },
@@ -114,6 +116,22 @@ for (const [history, is_batch, expected] of PROBLEMS) {
       found.push(await scene.problems());
     }
     deepEqual(found, expected.map((kind) => kind ? [`day2/b ${kind}`] : []));
+  });
+}
+
+for (const name of ["partial.predictions.slp", "untracked.slp"]) {
+  test(`the ${name} of a failed job gets no table, and can be resumed`, async (scene) => {
+    const { at, laptop, problems } = scene;
+    const video = write(at("study/m1/day1/b.mp4"), "second");
+    const poses = savePoses(at("poses.slp"), { video: "second", edits: [], model: 0, path: video });
+    const results = { "partial.sleap-rtc-checkpoint.bin": "frames", [name]: readFileSync(poses) };
+    const stem = at("study/tracked/b");
+    await laptop.download(new VideoPlace(stem), video, results, { outcome: "failed" });
+    deepEqual(await problems(), ["m1/day1/b unfinished"]);
+    deepEqual((await partialRecordsOf([stem])).get(stem), [`${stem}.${name}.provenance.json`]);
+    // Only poses that have all frames become a whole result by being tracked.
+    await laptop.trackPoses(at("study/tracked/again"), `${stem}.${name}`, 1);
+    deepEqual(await problems(), name === "untracked.slp" ? [] : ["m1/day1/b unfinished"]);
   });
 }
 

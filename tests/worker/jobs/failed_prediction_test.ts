@@ -13,6 +13,7 @@ import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
 import { keepFrames } from "../../../lib/worker/jobs/failed_prediction.ts";
 import type { JobRun } from "../../../lib/worker/jobs/job_run.ts";
 import { WarmFolder } from "../../../lib/worker/trainer/warm_process.ts";
+import { MOVING_SPEC } from "../../protocol/job/mandate_scene.ts";
 import { until, withFolder } from "../../support/condition.ts";
 import { jobOf } from "./job_service_lab.ts";
 import { startRun, TRACKING } from "./run_scene.ts";
@@ -194,6 +195,13 @@ test("a stop before the start is there when the prediction begins", async (folde
   const attempts = [`[ -e "$SLEAP_RTC_STOP_REQUEST" ] && ${ADD} && ${SAVE_SOME}`];
   const { files } = await predict(folder, { attempts, meanwhile: (run) => run.end("stop") });
   deepEqual(files, PARTIAL);
+});
+
+test("so is the stop of an earlier run", async (folder) => {
+  const spec = { ...TRACKING, run: { ...MOVING_SPEC.run, number: 2, is_stopped: true } } as const;
+  const attempts = [`[ -e "$SLEAP_RTC_STOP_REQUEST" ] && ${ADD} && ${SAVE_SOME}`];
+  const { verdict, files } = await predict(folder, { spec, attempts });
+  deepEqual([verdict?.type, files], ["done", PARTIAL]);
 });
 
 test("a failed shard is merged, and its merge then fails with its error", async (folder) => {

@@ -39,9 +39,11 @@ def size_of_file(path: str) -> Size:
     """Returns no counts for an unreadable file. The stage reports that itself."""
     import h5py
 
+    from ..poses.flat_tables import count_rows
+
     with contextlib.suppress(OSError, KeyError), h5py.File(path, "r") as file:
-        points = len(file["points"]) + len(file["pred_points"])
-        return Size(len(file["frames"]), len(file["instances"]), points)
+        points = count_rows(file, "points") + count_rows(file, "pred_points")
+        return Size(count_rows(file, "frames"), count_rows(file, "instances"), points)
     return Size()
 
 

@@ -5,6 +5,8 @@
    the past, which is derived from the output's file. A write to either file ends that match, even on
    a file system with coarse dates.
 3. The survey of the pictures is no result. If a copy fails, it is removed, and the copy is repeated.
+4. Records in transit are never discarded while they have more than the output's. If no copy succeeds,
+   the worker moves them.
 
 Like `warm_client.py`, this module avoids slow imports.
 """
@@ -17,6 +19,8 @@ from ..stage.survey_file import drop_survey
 BLOCK_BYTES = 2**20
 # The copy in progress. `result_files.ts` has the same name.
 PARTIAL_NAME = ".partial-copy"
+# How the name of each prediction's records begins. That file has this name too.
+RECORDS_PREFIX = "sleap-rtc-checkpoint."
 # In the year 2001.
 MATCHING_DATE_MAX_S = 10**9
 
@@ -80,13 +84,19 @@ def copy_whole(source: "os.DirEntry[str]", folder: str, is_durable: bool = False
         raise
 
 
+def has_newer_records(in_transit: str, result: str) -> bool:
+    if not os.path.basename(in_transit).startswith(RECORDS_PREFIX):
+        return False
+    return not os.path.lexists(result) or os.lstat(in_transit).st_size > os.lstat(result).st_size
+
+
 def discard_changes(transit: str, output: str) -> None:
     """Removes the files in transit that differ from the output."""
     for name in os.listdir(transit):
         in_transit, result = f"{transit}/{name}", f"{output}/{name}"
         if is_folder(in_transit) and is_folder(result):
             discard_changes(in_transit, result)
-        elif not is_current(in_transit, result):
+        elif not is_current(in_transit, result) and not has_newer_records(in_transit, result):
             remove(in_transit)
 
 
