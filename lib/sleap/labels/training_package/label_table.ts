@@ -317,6 +317,11 @@ function readColumns(
 function copyNumbers(bytes: DataView, column: Column, numbers: Float64Array): void {
   const { rowBytes, offset, type, size, littleEndian } = column;
   const rows = numbers.length;
+  if (type === FLOAT && size === 8 && rowBytes === 8 && littleEndian) {
+    // A column of format 3 needs no conversion. WebAssembly's memory is little-endian and aligned.
+    numbers.set(new Float64Array(bytes.buffer, bytes.byteOffset, rows));
+    return;
+  }
   // Most numbers are coordinates, and a call would allocate each of them.
   if (type === FLOAT && size > 2) {
     for (let row = 0; row < rows; row++) {
@@ -353,7 +358,10 @@ function numberReader(
   if (size === 4) {
     return signed ? (at) => bytes.getInt32(at, isLittle) : (at) => bytes.getUint32(at, isLittle);
   }
+  // A BigInt would be allocated for each number.
+  const high = isLittle ? 4 : 0;
+  const low = 4 - high;
   return signed
-    ? (at) => Number(bytes.getBigInt64(at, isLittle))
-    : (at) => Number(bytes.getBigUint64(at, isLittle));
+    ? (at) => bytes.getInt32(at + high, isLittle) * 2 ** 32 + bytes.getUint32(at + low, isLittle)
+    : (at) => bytes.getUint32(at + high, isLittle) * 2 ** 32 + bytes.getUint32(at + low, isLittle);
 }

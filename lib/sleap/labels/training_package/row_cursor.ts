@@ -6,6 +6,8 @@ import { LabelsRefused } from "./refusal.ts";
 
 /** Rows per read, while they are wanted in order. Higher: more memory; lower: more reads. */
 const PAGE_ROWS = 4_096;
+/** Likewise if each column is a dataset, because the library opens each of them again for a read. */
+const COLUMNAR_PAGE_ROWS = 16_384;
 /** Rows per read after a jump. Higher: frames that are stored out of order take longer. */
 const JUMP_ROWS = 128;
 /** Higher: more memory; lower: a file that was merged from more parts is read repeatedly. */
@@ -60,7 +62,8 @@ export class RowCursor {
     const jumpRows = table.alignedRows(JUMP_ROWS);
     const start = row - row % jumpRows;
     const isNext = this.#pages.some(({ end }) => end === start);
-    const rows = isNext ? table.alignedRows(PAGE_ROWS) : jumpRows;
+    const pageRows = table.isColumnar ? COLUMNAR_PAGE_ROWS : PAGE_ROWS;
+    const rows = isNext ? table.alignedRows(pageRows) : jumpRows;
     const end = Math.min(start + rows, table.rows);
     // Old pages would wait for a full garbage collection, so the new one takes over their arrays.
     const evicted = this.#pages.length === PAGES_MAX ? this.#pages.pop() : undefined;
