@@ -18,7 +18,11 @@ const NAME_LENGTH_MAX = 200;
 
 /** Returns the version of the format, or `undefined` if the file states none. */
 export function slpFormat(file: File): number | undefined {
-  const attribute = metadataGroup(file)?.attrs["format_id"];
+  return statedFormat(metadataGroup(file));
+}
+
+function statedFormat(metadata: Group | undefined): number | undefined {
+  const attribute = metadata?.attrs["format_id"];
   const format = attribute?.metadata.total_size === 1 ? Number(attribute.value) : NaN;
   return Number.isNaN(format) ? undefined : format;
 }
@@ -30,7 +34,7 @@ export function slpFormat(file: File): number | undefined {
  */
 export function requireSupportedFormat(file: File, path: string): void {
   const group = metadataGroup(file);
-  const format = slpFormat(file);
+  const format = statedFormat(group);
   if (group === undefined || format === undefined) return;
   const advice =
     "Upgrade sleap-rtc if a newer release reads it, or save it in format 3.0 or earlier.";

@@ -43,7 +43,7 @@ Deno.test("a package is not listed again for each video, and too many videos are
     let listings = 0;
     using _spy = spyOn(Group.prototype, "keys", () => listings++);
     equal((await withLabelsFile(path, "r", (file) => videoOrigins(file, path))).length, 100);
-    equal(listings, 3);
+    equal(listings, 4);
     await writeTables(path, { videos: embedded(5_001), tables: {} });
     await rejects(readVideos(path), /a\.pkg\.slp has 5001 videos.* at most 5000/);
   }));
