@@ -98,10 +98,12 @@ export const limitsCommand = defineCommand({
       used: spentBy(records, person, Date.now()),
     }));
     const { everyone } = limits;
-    if (flags.json) io.out(jsonText({ everyone, people, stale: staleBecause !== undefined }));
-    else {for (const line of limitLines([{ person: EVERYONE, ...everyone }, ...people], io)) {
-        io.out(line);
-      }}
+    if (flags.json) {
+      io.out(jsonText({ everyone, people, stale: staleBecause !== undefined }));
+    } else {
+      const lines = limitLines([{ person: EVERYONE, ...everyone }, ...people], io);
+      for (const line of lines) io.out(line);
+    }
     return EXIT.ok;
   },
 });

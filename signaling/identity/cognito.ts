@@ -104,9 +104,11 @@ export class CognitoIdentity implements Identity {
       const { log } = this.#ports;
       if (error instanceof PoolRefused) {
         log.write("error", `Nobody can create a room. ${error.message}`);
-      } else {log.write("warning", "Could not check the Cognito app client", {
+      } else {
+        log.write("warning", "Could not check the Cognito app client", {
           error: causeChain(error),
-        });}
+        });
+      }
     });
   }
 

@@ -26,9 +26,12 @@ function chain(skewsMs: number[], seed: number, drift = 0) {
       earlier: [],
       append: (entry) => entries.push(entry),
       send: (to, message) => {
-        if (message.type !== "clock_query" && message.type !== "clock_reading") told.push(message);
-        else {time.after(below(20, random), () =>
-            recorders[Number(to)]?.hear(link(`${index}`), message));}
+        if (message.type !== "clock_query" && message.type !== "clock_reading") {
+          told.push(message);
+        } else {
+          const deliver = () => recorders[Number(to)]?.hear(link(`${index}`), message);
+          time.after(below(20, random), deliver);
+        }
       },
     });
   });

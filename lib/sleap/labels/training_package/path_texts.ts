@@ -44,11 +44,11 @@ export async function translatePaths(path: string, translate: Translate): Promis
           shortened++;
         }
         if (translated === undefined) continue;
-        if (isRow) list.write_slice([[index, index + 1]], [translated]);
-        else {patches.push({
-            before: utf8(text),
-            after: utf8(translated + spaces(room, translated)),
-          });}
+        if (isRow) {
+          list.write_slice([[index, index + 1]], [translated]);
+        } else {
+          patches.push({ before: utf8(text), after: utf8(translated + spaces(room, translated)) });
+        }
       }
     }
   });

@@ -45,10 +45,13 @@ export function numbers(
   const view = new DataView(made.buffer);
   let at = 0;
   for (const [value, bytes] of fields) {
-    if (bytes === 8) view.setBigUint64(at, BigInt(value), true);
-    else {for (let byte = 0; byte < bytes; byte++) {
+    if (bytes === 8) {
+      view.setBigUint64(at, BigInt(value), true);
+    } else {
+      for (let byte = 0; byte < bytes; byte++) {
         made[at + byte] = Math.floor(value / 256 ** byte) % 256;
-      }}
+      }
+    }
     at += bytes;
   }
   return made;

@@ -142,9 +142,12 @@ export class WorkerMachine extends Machine {
     this.resume();
     const isWorker = ({ command }: ProcessRow) => command.includes(" worker --name ");
     const isSupervisor = ({ command }: ProcessRow) => command.includes(" trainer-supervisor ");
-    if (first === "worker") await this.end("SIGTERM");
-    else {this.signal("SIGTERM", (one) =>
-        !isWorker(one) && isSupervisor(one) === (first === "supervisors"));}
+    if (first === "worker") {
+      await this.end("SIGTERM");
+    } else {
+      const areSupervisors = first === "supervisors";
+      this.signal("SIGTERM", (one) => !isWorker(one) && isSupervisor(one) === areSupervisors);
+    }
     await delay(SHUTDOWN_GAP_MS);
     this.signal("SIGTERM", (one) => !isWorker(one));
     await this.end("SIGTERM");
