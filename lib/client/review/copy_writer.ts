@@ -93,8 +93,8 @@ export class CopyWriter implements AsyncDisposable {
       return { type: "kept", file: kept };
     }
     const named = video.files.find(({ path }) => path === reviewed);
-    // If no version counts, a new folder starts from the one that the user has named. A folder from
-    // which the video's copy was archived gets no twin of it.
+    // If no version counts, a new folder starts from the one that the user has named. A folder that
+    // already lists a copy gets no second one, even if the user has moved the first away.
     const takesNamed = video.file === null ? !isListed : named && counts(video, named.sha256);
     const base = takesNamed ? named : currentOf(video);
     if (base === undefined) {

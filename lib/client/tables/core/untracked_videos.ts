@@ -98,7 +98,7 @@ function fatesOf(submitted: readonly SubmittedVideo[], index: TrackedIndex): Fat
     if (later.some(({ video }) => video.fingerprint === fingerprint)) continue;
     const match = matchVideo(one, index);
     const isReplaced = match === "replaced" || later.length > 0;
-    // A repair that is unfinished or has failed is missed in its place, but a cancelled one is not.
+    // A later job on this path stands for the video even if it has no result, unless it was cancelled.
     const isRepaired = match === "replaced" || later.some(({ kind }) => kind !== "cancelled");
     const video = { path, place: isReplaced ? undefined : path, fingerprint };
     const kind = match === "same" ? "tracked" : absenceOf(one, { isReplaced, isRepaired });
