@@ -57,7 +57,7 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
     },
     {
       name: "review",
-      purpose: "Collect a job's worst predictions in a project, to correct them in SLEAP",
+      purpose: "Collect a job's worst predictions, to correct them in SLEAP",
       isMain: true,
       keepsRights: true,
       load: async () => (await import("./review.ts")).reviewCommand,
@@ -133,9 +133,15 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   ],
   "See and share the GPUs": [
     {
+      name: "dashboard",
+      purpose: "Open a dashboard of jobs, models and results in your browser",
+      isMain: true,
+      keepsRights: true,
+      load: async () => (await import("./top.ts")).dashboardCommand,
+    },
+    {
       name: "top",
       purpose: "Watch workers, jobs and connections live",
-      isMain: true,
       keepsRights: true,
       load: async () => (await import("./top.ts")).topCommand,
     },
@@ -194,6 +200,7 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
     {
       name: "invite",
       purpose: "Create a personal invite to a room",
+      isMain: true,
       load: async () => (await import("./invite.ts")).inviteCommand,
     },
     {
@@ -354,17 +361,8 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
 ];
 
-/** The command behind the alias `dashboard`. */
-export const DASHBOARD: CommandEntry = {
-  name: "dashboard",
-  purpose: "Open a dashboard of jobs, models and results in your browser",
-  keepsRights: true,
-  load: async () => (await import("./top.ts")).dashboardCommand,
-};
-
 /** Common guesses at command names, and the arguments that each expands to. */
 export const COMMAND_ALIASES: ReadonlyMap<string, readonly string[]> = new Map([
-  ["dashboard", ["top", "--web"]],
   ["predict", ["track"]],
   ["download", ["results"]],
   ["workers", ["discover"]],

@@ -4,13 +4,7 @@ import { hideSecrets } from "../base/text.ts";
 import { cleanText } from "../text/terminal_text.ts";
 import type { CommandEntry } from "./command/command.ts";
 import { printUsageErrorJson } from "./command/error_object.ts";
-import {
-  chooseCommand,
-  COMMAND_ALIASES,
-  COMMANDS,
-  DASHBOARD,
-  overviewLines,
-} from "./command_list.ts";
+import { chooseCommand, COMMAND_ALIASES, COMMANDS, overviewLines } from "./command_list.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 
@@ -44,7 +38,6 @@ export async function enter(args: readonly string[], io: Io): Promise<number> {
   const alias = unknownWord ?? args.find((word) => COMMAND_ALIASES.has(word)) ?? "";
   const expansion = COMMAND_ALIASES.get(alias);
   const words = args.toSpliced(args.indexOf(alias), 1);
-  if (alias === "dashboard") return await start(DASHBOARD, words, io);
   if (expansion !== undefined) return await enter([...expansion, ...words], io);
   if (unknownWord === "help" && rest.length > 1) return await enter(helpLine(rest), io);
   if (unknownWord === "help" || (unknownWord === undefined && hasAny(rest, "--help", "-h"))) {

@@ -37,7 +37,7 @@ import { signalParser } from "./signal.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
-import { topParser } from "./top.ts";
+import { dashboardParser } from "./top.ts";
 import { describeTracking, type TrackFlags, trackParser } from "./track.ts";
 import { checkShareFlags } from "./web/share_option.ts";
 import { shutdownPolicyOf, upParser, workerParser } from "./worker/worker_option.ts";
@@ -184,16 +184,16 @@ function parseOptions(
     };
   }
   if (kind === "dashboard") {
-    const room = parse(topParser);
-    const { web, share, once, json, link, revokeLink } = room;
+    const room = parse(dashboardParser);
+    const { share, json, link, revokeLink } = room;
     // With --json, the link's token would be written to the service's log.
-    if (web || share || once || json || link || revokeLink) {
+    if (share || json || link || revokeLink) {
       throw new UsageError(
-        "The service runs `top --web --share`. Remove --web, --share, --once, --json, --link and --revoke-link.",
+        "The service runs `dashboard --share`. Remove --share, --json, --link and --revoke-link.",
       );
     }
     checkShareFlags({ ...room, share: true });
-    return { args, usage: topParser.usage, room, ports: portsOf(room) };
+    return { args, usage: dashboardParser.usage, room, ports: portsOf(room) };
   }
   const room = kind === "worker" ? parse(workerParser) : undefined;
   const worker = room ?? parse(upParser);

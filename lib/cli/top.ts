@@ -16,7 +16,7 @@ import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
 import { checkShareFlags, SHARED_PORT, shareOptions } from "./web/share_option.ts";
 
-const dashboardParser = merge(
+export const dashboardParser = merge(
   object("Dashboard", {
     port: optional(option("--port", integer({ min: 1, max: 65_535, metavar: "PORT" }), {
       description: message`Port to listen on (default: any free port, or ${
@@ -33,28 +33,25 @@ const dashboardParser = merge(
   clientOptions,
 );
 
-const modeOptions = (options: { readonly hidden?: true }) =>
+const topParser = merge(
   object({
-    web: toggle("--web", message`Open the dashboard in your browser`),
+    web: toggle("--web", message`Do the same as the dashboard command`),
     once: toggle("--once", message`Print once and exit (default if the output is not a terminal)`),
-  }, options);
+  }),
+  dashboardParser,
+);
 
-export const topParser = merge(modeOptions({}), dashboardParser);
-
-/** The alias of `top --web`, with a help of its own. */
 export const dashboardCommand = defineCommand({
   examples: ["sleap-rtc dashboard", "sleap-rtc dashboard --share", "sleap-rtc dashboard --link"],
   exits: WORKER_EXITS,
-  // It takes all options of `top`, but does not list the two that are of no use here.
-  parser: merge(modeOptions({ hidden: true }), dashboardParser),
+  parser: dashboardParser,
   isLongRunning: () => true,
-  run: (flags, io) => runTop({ ...flags, web: true }, io),
+  run: (flags, io) => runTop({ ...flags, web: true, once: false }, io),
 });
 
 export const topCommand = defineCommand({
   examples: [
     "sleap-rtc top",
-    "sleap-rtc top --web",
     "sleap-rtc top --once",
     "sleap-rtc top --json",
   ],
@@ -78,7 +75,9 @@ async function runTop(flags: InferValue<typeof topParser>, io: Io): Promise<numb
   if (web) return await (await import("./web/top_web.ts")).serveTop(flags, io);
   if (port !== undefined || flags.readOnly || flags.share) {
     const name = flags.share ? "--share" : port === undefined ? "--read-only" : "--port";
-    throw new UsageError(`${name} only applies to the dashboard. Add --web, or remove ${name}.`);
+    throw new UsageError(
+      `${name} only applies to the dashboard. Run \`sleap-rtc dashboard\`, or remove ${name}.`,
+    );
   }
   const mode = json ? once ? "json_once" : "json" : once || !io.isTerminal ? "page_once" : "screen";
   // Log lines on the same terminal would garble the full-screen view.

@@ -37,7 +37,7 @@ export interface PageSharing {
   token(): string | undefined;
 }
 
-/** The server of one run of `top --web`. */
+/** The server of one run of `dashboard`. */
 export class PageServer implements AsyncDisposable {
   readonly #files: PageFiles;
   readonly #stream = new PageStream();
@@ -158,7 +158,7 @@ export class PageServer implements AsyncDisposable {
     if (!matchesToken(ticket, this.#ticket)) {
       return reply(
         401,
-        "This address was already used. If you did not open it, restart sleap-rtc top --web",
+        "This address was already used. If you did not open it, restart sleap-rtc dashboard",
       );
     }
     this.#ticket = undefined;

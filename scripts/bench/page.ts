@@ -1,4 +1,4 @@
-/** Measures the frame times of the `top --web` dashboard in a very large synthetic room. */
+/** Measures the frame times of the dashboard in a very large synthetic room. */
 
 import { setTimeout as pause } from "node:timers/promises";
 import { z } from "zod";
@@ -23,7 +23,7 @@ const RECORD_FRAMES = `{
 
 /** In each half-second round, every running job finishes an epoch and every link's rate changes. */
 export const bench: Bench = {
-  summary: "Frame times of top --web in Chromium, in a very large room",
+  summary: "Frame times of the dashboard in Chromium, in a very large room",
   rounds: 30,
   options: {
     workers: { value: "N", summary: "Workers, in a full mesh (100 if left out)" },

@@ -1,4 +1,4 @@
-/** Measures the time from `top --web` until an already running browser shows the lab. */
+/** Measures the time from `dashboard` until an already running browser shows the lab. */
 
 import { join } from "node:path";
 import { MINUTE_MS } from "../../lib/base/time.ts";
@@ -8,7 +8,7 @@ import type { Bench } from "./bench.ts";
 
 /** Each round is a new user with only an invite to a room of three workers. */
 export const bench: Bench = {
-  summary: "Time from top --web to the lab on screen",
+  summary: "Time from the dashboard command to the lab on screen",
   rounds: 5,
   options: { bin: { value: "PATH", summary: "A compiled program (the sources if left out)" } },
   async *run({ rounds, options }) {
@@ -27,7 +27,7 @@ export const bench: Bench = {
         return rounded(performance.now() - startedAt);
       };
       const home = { SLEAP_RTC_HOME: join(folder, `newcomer-${round}`) };
-      const top = lab.start(["top", "--web", "--json"], home);
+      const top = lab.start(["dashboard", "--json"], home);
       const { url } = await top.line(({ event }) => event === "ready", "its address", MINUTE_MS);
       await browser.page.goto(String(url));
       const workers_ms = await drawn(".worker");

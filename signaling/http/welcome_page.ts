@@ -31,7 +31,7 @@ sleap-rtc train labels.pkg.slp</code></pre></li>
 <h2>See your lab</h2>
 <p>If your lab shares its dashboard, ask for the link, which also works on a phone. Otherwise, open
 the dashboard of jobs, models and GPUs on your own computer:</p>
-<pre><code>sleap-rtc top --web</code></pre>
+<pre><code>sleap-rtc dashboard</code></pre>
 <p><strong>Never enter an invite on a web page.</strong> This server never asks for it.</p>
 <h2>Create a room</h2>
 <p>This command prints an invite for your GPU machines and your colleagues.${where}</p>

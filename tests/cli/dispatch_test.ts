@@ -26,7 +26,8 @@ Deno.test("options may come before the command", () => {
 });
 
 Deno.test("the default overview and a command's -h fit on a screen", async () => {
-  const overview = [/^ {2}track /m, /^ {2}export /m, /^ {2}cleanup-cognito /m, /help --all/];
+  const commands = ["track", "export", "dashboard", "invite", "cleanup-cognito"];
+  const overview = [...commands.map((name) => new RegExp(`^ {2}${name} `, "m")), /help --all/];
   const cases = [
     ...["--help", "-h", "help"].map((word) => [[word], overview] as const),
     ...Object.entries(COMMON_OPTIONS).map(([name, flags]) =>
@@ -126,21 +127,14 @@ Deno.test("help wraps between words, and states defaults in words", async () => 
 
 Deno.test("an alias runs its command, unless the line has a command", async () => {
   for (const [alias, [name = ""]] of COMMAND_ALIASES) {
-    const expected = await helpOf(alias === "dashboard" ? alias : name);
+    const expected = await helpOf(name);
     equal(await helpOf(alias), expected);
     equal(await helpOf("--json", alias), expected);
   }
-  const dashboard = await helpOf("dashboard");
-  match(dashboard, /^Open a dashboard.*\nUsage: sleap-rtc dashboard [^]*--share/);
-  equal(/--web|--once/.test(dashboard), false);
-  const once = fakeIo();
-  equal(await enter(["dashboard", "--web", "--once"], once), 2);
-  match(once.errLines.join(), /--web and --once cannot be used together/);
-  equal(await helpOf("--name", "dashboard", "jobs"), await helpOf("jobs"));
   equal(await helpOf("--name", "predict", "jobs"), await helpOf("jobs"));
   const io = fakeIo();
-  equal(await enter(["dashbord"], io), 2);
-  match(io.errLines.join("\n"), /Did you mean `dashboard`\?/);
+  equal(await enter(["predcit"], io), 2);
+  match(io.errLines.join("\n"), /Did you mean `predict`\?/);
 });
 
 Deno.test("help COMMAND is COMMAND --help", async () => {

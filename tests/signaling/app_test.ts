@@ -258,7 +258,7 @@ Deno.test("app: a browser gets a landing page, and a program gets a JSON 404", a
     const text = await page.text();
     assert.match(text, /<h1>A sleap-rtc signaling server<.*create-room --server ADDRESS/s);
     assert(text.includes(`href="${root}docs"`));
-    assert.match(text, /top --web.*Never enter an invite/s);
+    assert.match(text, /sleap-rtc dashboard.*Never enter an invite/s);
     assert.doesNotMatch(text, /<(script|form|input|textarea)/);
     for (const accept of ["*/*", "application/json", "application/json, text/html;q=0.5", ""]) {
       const answer = await world.look(path, accept);

@@ -1,4 +1,4 @@
-/** Tests the routes and access control of the `top --web` server. */
+/** Tests the routes and access control of the dashboard's server. */
 
 import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import { browserCommand } from "../../lib/cli/web/browser.ts";

@@ -261,7 +261,7 @@ function baseService(
   const logs = isTask ? dirname(servicePath(id, host)) : join(host.home, "Library", "Logs");
   const logFile = join(logs, `sleap-rtc-${kind}.log`);
   const hosting = isTask ? ["service-host", "--log-file", logFile, "--"] : [];
-  const words = kind === "dashboard" ? ["top", "--web", "--share"] : [kind];
+  const words = kind === "dashboard" ? [kind, "--share"] : [kind];
   const statusFile = join(data, "services", `sleap-rtc-${kind}.${scope}.json`);
   const start = [
     ...["--status-file", statusFile],

@@ -86,7 +86,7 @@ function swapAdvice(
 ): string {
   const command = (study: string) => `\`sleap-rtc review ${study} --swaps --output FOLDER\``;
   if (jobId !== undefined) {
-    return `See them with \`sleap-rtc top --web\`, or fix them in SLEAP with ${command(jobId)}.`;
+    return `See them with \`sleap-rtc dashboard\`, or fix them in SLEAP with ${command(jobId)}.`;
   }
   const folder = commonFolder([
     ...new Set(rows.flatMap(({ predictions }) => predictions ? dirname(predictions) : [])),

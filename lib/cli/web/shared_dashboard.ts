@@ -1,4 +1,4 @@
-/** Implements `top --web --share`, and the commands that print and revoke its link. */
+/** Implements `dashboard --share`, and the commands that print and revoke its link. */
 
 import { isIPv6 } from "node:net";
 import { hostname } from "node:os";

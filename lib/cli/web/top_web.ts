@@ -1,4 +1,4 @@
-/** Implements `top --web`: serves the room's dashboard until Ctrl-C. */
+/** Implements the `dashboard` command, which serves the room's dashboard until Ctrl-C. */
 
 import type { Room } from "../../api/room.ts";
 import { dropPermissions, logPermissions } from "../../os/permissions.ts";
@@ -14,14 +14,14 @@ import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { browserCommand, openBrowser } from "./browser.ts";
 
-/** The options of `top --web`. */
+/** The options of `dashboard`. */
 export interface TopWebFlags extends LinkFlags {
   readonly port: number | undefined;
   readonly json: boolean;
   readonly readOnly: boolean;
 }
 
-/** The output of `top --web --json`. */
+/** The output of `dashboard --json`. */
 export interface DashboardJson {
   readonly event: "ready";
   readonly url: string;

@@ -1,4 +1,4 @@
-/** Connects the page to `top --web`, with its token and the stream of patches. */
+/** Connects the page to its server, with its token and the stream of patches. */
 
 import { useEffect, useState } from "preact/hooks";
 import { BLANK_PAGE, type PageModel } from "./model.ts";

@@ -1,4 +1,4 @@
-/** Defines the data of a job's page, shared by `top --web` and the browser. */
+/** Defines the data of a job's page, shared by the server and the browser. */
 
 import type { CropBox } from "../../sleap/labels/core/video_crop.ts";
 import type { Proofreading } from "../../sleap/quality/core/proofreading.ts";

@@ -1,5 +1,5 @@
 /**
- * Defines the data of the overview, shared by `top --web` and the browser. Times are Unix
+ * Defines the data of the overview, shared by the server and the browser. Times are Unix
  * milliseconds.
  */
 

@@ -116,7 +116,7 @@ export const OPERATION_OUTPUT = {
     } satisfies KeysOf<FindingJson>,
   },
   "Dashboard": {
-    about: "`top --web` prints one line when it starts to serve the dashboard.",
+    about: "`dashboard` prints one line when it starts to serve.",
     keys: {
       event: ["text", "`ready`"],
       url: ["text", "The link to open in a browser"],

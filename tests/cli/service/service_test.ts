@@ -346,10 +346,10 @@ test("the dashboard is shared with its invite, without a worker's settings", asy
   await Deno.writeTextFile(invite, encodeInvite(INVITE), { mode: 0o600 });
   const { code, out } = await run(`install dashboard --print --invite-file ${invite} --port 81`);
   equal(code, 0);
-  match(out, /^ExecStart=.* top --web --share --invite-file \S+screen.invite --port 81$/m);
+  match(out, /^ExecStart=.* dashboard --share --invite-file \S+screen.invite --port 81$/m);
   doesNotMatch(out, /KillMode|OOMPolicy|LimitNOFILE/);
   match((await run("install dashboard")).err, /room/);
-  match((await run("install dashboard --revoke-link")).err, /Remove --web, /);
+  match((await run("install dashboard --revoke-link")).err, /Remove --share, /);
   match((await run("install dashboard --public-url http://lab:1/page")).err, /http:..lab:1$/m);
 });
 

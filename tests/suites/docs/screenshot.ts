@@ -1,5 +1,5 @@
 /**
- * Takes the pictures of `top --web` for the docs, as `dist/screenshots/lab_*.png`. Server, workers and
+ * Takes the pictures of the dashboard, as `dist/screenshots/lab_*.png`. Server, workers and
  * clients are real processes; scripts stand in for the GPUs and the trainer.
  *
  * For the pictures of real predictions, first follow docs/first_model.md on the study that
@@ -104,7 +104,7 @@ async function publishModels({ folder, lab }: Stage): Promise<void> {
 }
 
 async function openDashboard(stage: Stage, { page }: DrivenBrowser): Promise<void> {
-  const { url } = await stage.lab.start(["top", "--web", "--json"])
+  const { url } = await stage.lab.start(["dashboard", "--json"])
     .line(({ event }) => event === "ready", "its address", MINUTE_MS);
   await page.goto(String(url));
 }

@@ -137,7 +137,7 @@ for (const [name, install] of sampled(Object.entries(INSTALLS), 2)) {
     });
 
     await t.step("serves the dashboard, and leaves no process behind when killed", async () => {
-      const dashboard = start("top", "--web", "--json");
+      const dashboard = start("dashboard", "--json");
       const url = await urlOf(dashboard);
       assert.match(await (await fetch(url)).text(), /<script/);
       dashboard.signal("SIGKILL");

@@ -1,5 +1,5 @@
 /**
- * Tests `top --web` in a real browser against real processes. Screenshots go to `dist/screenshots`.
+ * Tests `dashboard` in a real browser against real processes. Screenshots go to `dist/screenshots`.
  */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
@@ -20,14 +20,14 @@ import { holdRuns } from "./harness/stand_in_sleap_nn.ts";
 const HOSTILE = "<img src=x onerror=alert(1)>";
 
 /**
- * Starts `top --web` as a member without jobs. Returns it with the URL that it passes to its
+ * Starts `dashboard` as a member without jobs. Returns it with the URL that it passes to its
  * browser.
  */
 async function startTop({ folder, lab }: Stage) {
   const script = join(folder, "browser");
   const lines = '#!/bin/sh\necho "$1$SLEAP_RTC_INVITE" >"$0.new"; mv "$0.new" "$0.url"\n';
   await Deno.writeTextFile(script, lines, { mode: 0o755 });
-  const top = lab.start(["top", "--web"], { BROWSER: script, SLEAP_RTC_HOME: join(folder, "bob") });
+  const top = lab.start(["dashboard"], { BROWSER: script, SLEAP_RTC_HOME: join(folder, "bob") });
   await eventually("a browser", () => existsSync(`${script}.url`) || undefined, HANG_MS);
   return { top, url: (await Deno.readTextFile(`${script}.url`)).trim() };
 }

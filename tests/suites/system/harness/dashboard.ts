@@ -14,13 +14,13 @@ export interface Dashboard {
   status(method: string, path: string): Promise<number>;
 }
 
-/** Starts `top --web` without a browser. */
+/** Starts `dashboard` without a browser. */
 export async function startDashboard(
   { lab }: Stage,
   args: readonly string[],
   env: Record<string, string> = {},
 ): Promise<Dashboard> {
-  const program = lab.start(["top", "--web", "--json", ...args], env);
+  const program = lab.start(["dashboard", "--json", ...args], env);
   const ready = await program.line(({ event }) => event === "ready", "its address", MINUTE_MS);
   const { origin, hash } = new URL(String(ready["url"]));
   const request: Dashboard["request"] = (path, init) =>
