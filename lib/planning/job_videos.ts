@@ -18,7 +18,7 @@ import { combineSelections, type FrameSelection, type Need } from "./frame_selec
 import { UnconfirmedVideos } from "./unconfirmed_videos.ts";
 
 /** A labels file and one use that the job makes of it. A file may be listed several times. */
-export interface LabelsUse {
+export interface UsedLabels {
   readonly input: InputFile;
   readonly selection: FrameSelection;
 }
@@ -56,7 +56,7 @@ export type SoughtVideo = Omit<JobVideo, "local"> & Resolution;
  * @throws {UnconfirmedVideos} If only the user can tell whether some files are the missing videos.
  */
 export async function findJobVideos(
-  uses: readonly LabelsUse[],
+  uses: readonly UsedLabels[],
   bundle: InputBundle,
   search: Pick<LocalSearch, "maps" | "moved">,
 ): Promise<JobVideos> {
@@ -112,7 +112,7 @@ export async function findJobVideos(
 
 /** Looks for the videos of one job on this computer. */
 export async function seekVideos(
-  uses: readonly LabelsUse[],
+  uses: readonly UsedLabels[],
   search: LocalSearch,
 ): Promise<SoughtVideo[]> {
   const listed = await listVideos(uses);
@@ -168,7 +168,7 @@ export function searchIn({ unpacked, others }: InputBundle, search: LocalSearch)
   return { ...search, archive: unpacked && { ...unpacked, files } };
 }
 
-async function listVideos(uses: readonly LabelsUse[]): Promise<Omit<JobVideo, "local">[]> {
+async function listVideos(uses: readonly UsedLabels[]): Promise<Omit<JobVideo, "local">[]> {
   const listed: Omit<JobVideo, "local">[] = [];
   const folders = uses.map(({ input }) => dirname(resolve(input.local)));
   for (const group of Map.groupBy(uses, ({ input }) => input.path).values()) {

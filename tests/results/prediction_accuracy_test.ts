@@ -17,6 +17,17 @@ const PARTS_LINE = "Body parts found: precision 1.000, recall 0.800";
 const HALF = { labelled: 40, predicted: 25, matched: 20 };
 const HALF_LINE = "Animals found: precision 0.800, recall 0.500";
 
+const REQUEST = {
+  submitted_at: "",
+  sleap_rtc_version: "",
+  inputs: { files: [] },
+  models: { files: [] },
+  videos: { files: [] },
+  worker_videos: [],
+  options: {},
+  seen_frames: { learnt: 0, validated: 0, is_complete: true },
+};
+
 const CASES: [name: string, saved: object, lines: string[], matched: number | null][] = [
   ["missed animals show beside the body parts", { ...PARTS, animals: HALF }, [
     HALF_LINE,
@@ -40,7 +51,10 @@ const CASES: [name: string, saved: object, lines: string[], matched: number | nu
 async function accuracyOf(folder: string, saved: object) {
   const record = { body_parts: [], labelled_frames: 20, ...saved };
   await Deno.writeTextFile(join(folder, ACCURACY_NAME), JSON.stringify(record));
-  const { accuracy } = await readFindings({ folder, files: [{ path: ACCURACY_NAME }] });
+  const provenance = { format: 1, job_id: "j", worker: { id: "w" }, results: [], request: REQUEST };
+  await Deno.writeTextFile(join(folder, "provenance.json"), JSON.stringify(provenance));
+  const files = [{ path: "predictions.slp" }, { path: ACCURACY_NAME }];
+  const { accuracy } = await readFindings({ folder, files });
   ok(accuracy);
   return accuracy;
 }

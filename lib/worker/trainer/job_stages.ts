@@ -31,7 +31,7 @@ import {
 } from "../../sleap/runner/stage_title.ts";
 import { isTermination, TERMINATED } from "../core/jobs/verdict.ts";
 import { appendOutcome } from "./outcome_file.ts";
-import { signalOf } from "./planned_process.ts";
+import { exitSignal } from "./planned_process.ts";
 import { relayOutput, retryPreparer, type StageOutput } from "./stage_attempt.ts";
 import { recordedBytes, salvageFrames } from "./stage_records.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
@@ -105,7 +105,7 @@ export async function runStages(
     ? { code: 1, signal: null, memoryError: "" }
     : failedWith === undefined
     ? undefined
-    : { code: failedWith, signal: signalOf(failedWith) };
+    : { code: failedWith, signal: exitSignal(failedWith) };
   const listeners = ENDING_SIGNALS.map((signal) => ({
     signal,
     listener: () => {

@@ -42,7 +42,7 @@ export class PlannedProcess {
     const isRelayed = this.#isSandboxed || args.includes("job-stages");
     this.status = child.status.then(({ code, signal }) => ({
       code,
-      signal: signal ?? (isRelayed ? signalOf(code) : null),
+      signal: signal ?? (isRelayed ? exitSignal(code) : null),
     }));
   }
 
@@ -82,7 +82,7 @@ export class PlannedProcess {
 }
 
 /** Decodes the signal from an exit code above {@linkcode SIGNAL_EXIT_BASE}. */
-export function signalOf(code: number): string | null {
+export function exitSignal(code: number): string | null {
   const [name] =
     Object.entries(constants.signals).find(([, number]) => SIGNAL_EXIT_BASE + number === code) ??
       [];

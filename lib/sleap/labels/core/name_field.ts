@@ -41,7 +41,7 @@ interface Reading extends NameField {
 }
 
 /** Returns the fields that vary. The names must be in lower case, and equal but for their numbers. */
-export function readFields(names: readonly string[]): NameField[] {
+export function varyingFields(names: readonly string[]): NameField[] {
   const texts = names[0]?.split(/\d+/) ?? [];
   const rows = names.map((name) => name.match(/\d+/g) ?? []);
   const columns = texts.slice(1).map((after, at) => ({

@@ -1,6 +1,6 @@
 /** Puts the pictures of a folder in the order of their numbers, if they are the frames of one video. */
 
-import { compareKeys, type NameField, readFields } from "./name_field.ts";
+import { compareKeys, type NameField, varyingFields } from "./name_field.ts";
 
 const NATURALLY = new Intl.Collator("en", { numeric: true });
 
@@ -36,7 +36,7 @@ function folded(name: string): string {
 }
 
 function orderSeries(names: readonly string[]): PictureOrder {
-  const fields = readFields(names.map(folded));
+  const fields = varyingFields(names.map(folded));
   const counters = fields.filter(({ isTime }) => !isTime);
   if (counters.length > 1 || fields.some(({ isAmbiguous }) => isAmbiguous)) {
     return { type: "unclear", examples: [...names.slice(0, 1), ...names.slice(-1)] };
