@@ -14,6 +14,7 @@ import DAMAGED_SEEKS from "./sleap_rtc_worker/fixes/damaged_seeks.py" with { typ
 import EXACT_FRAMES from "./sleap_rtc_worker/fixes/exact_frames.py" with { type: "text" };
 import FRAME_CURSOR from "./sleap_rtc_worker/fixes/frame_cursor.py" with { type: "text" };
 import FRAME_DAMAGE from "./sleap_rtc_worker/fixes/frame_damage.py" with { type: "text" };
+import GENERAL_READS from "./sleap_rtc_worker/fixes/general_reads.py" with { type: "text" };
 import HDF5_AXES from "./sleap_rtc_worker/fixes/hdf5_axes.py" with { type: "text" };
 import HEAP_TRIMMING from "./sleap_rtc_worker/fixes/heap_trimming.py" with { type: "text" };
 import KEPT_LABELS from "./sleap_rtc_worker/fixes/kept_labels.py" with { type: "text" };
@@ -155,6 +156,7 @@ export const WORKER_FILES = {
   "fixes/exact_frames.py": EXACT_FRAMES,
   "fixes/frame_cursor.py": FRAME_CURSOR,
   "fixes/frame_damage.py": FRAME_DAMAGE,
+  "fixes/general_reads.py": GENERAL_READS,
   "fixes/hdf5_axes.py": HDF5_AXES,
   "fixes/heap_trimming.py": HEAP_TRIMMING,
   "fixes/kept_labels.py": KEPT_LABELS,

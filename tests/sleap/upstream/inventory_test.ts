@@ -94,6 +94,12 @@ Deno.test(
     ),
 );
 
+Deno.test("inventory: a fix ends with the release that has its own", options, async () => {
+  const code = "print(must_fit('negative_centroids'))";
+  await rejects(runWith("0.3.6", code), /marked as empty/);
+  equal(await runWith("0.4.0a7", code), "False\n");
+});
+
 Deno.test("inventory: a patch must be declared, and is undone", options, async () => {
   const code = `from sleap_nn.tracking.tracker import Tracker
 intercept("sleap_nn.tracking.tracker:Tracker.get_scores")(lambda plain, n: plain(n) + 1)

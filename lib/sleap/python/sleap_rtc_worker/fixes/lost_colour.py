@@ -14,6 +14,7 @@ from ..poses.arrays import Picture
 from ..stage.arguments import training_sets
 from ..upstream.availability import fits, must_fit
 from ..upstream.patching import Function, intercept, once_per_program
+from .general_reads import use_general_reads
 
 # Decoders round the channels of a grey picture differently, by up to so many levels.
 ROUNDING_LEVELS = 3
@@ -69,12 +70,16 @@ class ColourKeeper:
 
     def start(self) -> None:
         if not self.is_on and must_fit("lost_colour"):
+            use_general_reads()
             intercept("sleap_io.io.video_reading:VideoBackend.get_frame")(self._get_frame)
             self.is_on = True
 
-    def _get_frame(self, plain: Function, backend: Any, frame: int) -> Any:
+    def _get_frame(
+        self, plain: Function, backend: Any, frame: int, *args: Any, **options: Any
+    ) -> Any:
+        """sleap-io 0.10 may ask for a smaller picture, but takes one of the full size too."""
         if not (backend.has_frame(frame) and self.doubts(backend)):
-            return plain(backend, frame)
+            return plain(backend, frame, *args, **options)
         picture = backend._read_frame(frame)
         if has_colour(picture):
             return picture

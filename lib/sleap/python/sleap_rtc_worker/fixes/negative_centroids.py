@@ -2,6 +2,7 @@
 
 sleap-nn's random split for this model keeps only frames with animals, even with
 `use_negative_frames`. The empty ones join its training frames, so the validation frames stay the same.
+sleap-nn 0.4 keeps them itself.
 """
 
 from collections.abc import Sequence

@@ -9,6 +9,7 @@ from typing import Any
 from ..upstream.availability import require_names
 from ..upstream.patching import Function, intercept, patch
 from .exact_frames import ExactVideo, note_on_frames
+from .general_reads import use_general_reads
 
 # Jumps that are repeated with sleap-io, to see whether it would have read another frame.
 COMPARED_JUMPS = 8
@@ -62,6 +63,7 @@ class CountingReader:
 
 def read_frames_with(read: Function) -> None:
     """`read` gets the function that it replaces, a `MediaVideo` and a frame's number."""
+    use_general_reads()
     intercept("sleap_io.io.video_reading:MediaVideo._read_frame")(read)
 
 

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from importlib.util import find_spec
 from typing import Any
 
+from ..upstream.availability import release_of
 from .container_damage import Structure, check_structure
 from .video_decoders import (
     DELAYED_MAX,
@@ -78,7 +79,10 @@ def demuxing(path: str, flags: str) -> Iterator[tuple[Any, Iterator[Any]]]:
         with contextlib.suppress(av.error.FFmpegError):
             yield from (packet for packet in container.demux(video=0) if packet.size > 0)
 
-    options = {"container_options": {"fflags": flags}, "metadata_errors": "ignore"}
+    options: dict[str, Any] = {"container_options": {"fflags": flags}}
+    # Earlier releases refuse a video whose title is not in UTF-8.
+    if release_of(av.__version__) < [19]:
+        options["metadata_errors"] = "ignore"
     with open(path, "rb") as file, av.open(file, **options) as container:
         yield container.streams.video[0], packets(container)
 

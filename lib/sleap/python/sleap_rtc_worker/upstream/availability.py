@@ -58,7 +58,8 @@ def has_version(feature: str) -> bool:
         return installed in versions and (
             FEATURES[feature].package != "sleap-nn" or is_from_archive()
         )
-    return installed is None or release_of(installed) >= release_of(versions)
+    is_reached = installed is None or release_of(installed) >= release_of(versions)
+    return is_reached != versions.startswith("<")
 
 
 def missing_name(feature: str) -> "str | None":

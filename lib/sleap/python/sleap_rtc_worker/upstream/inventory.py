@@ -22,7 +22,7 @@ class Feature:
     # What users lose without it, as a clause.
     without: str
     package: str
-    # Of that package: `any`, `>=VERSION`, or the releases with which `test` has passed.
+    # Of that package: `any`, `>=VERSION`, `<VERSION`, or the releases with which `test` has passed.
     versions: str | list[str]
     test: str
     # The reason for each name that it replaces, and for each that it calls or imitates.
