@@ -1,4 +1,4 @@
-/** Tries another release of sleap-nn or sleap-io with the worker's patches, and says what to record. */
+/** Tries other releases of sleap-nn and sleap-io with the worker's patches, and says what to record. */
 
 import { execFileSync } from "node:child_process";
 import { cpSync, globSync, writeSync } from "node:fs";
@@ -8,7 +8,8 @@ import { ROOT } from "../../support/runner/division.ts";
 import { COMPARISONS, forcedInventory, INVENTORY, upgradeAdvice } from "./comparisons.ts";
 import { readUpstreamSources, sourceChanges } from "./upstream_sources.ts";
 
-const USAGE = "Usage: deno task upgrade sleap-nn|sleap-io VERSION|latest|./FOLDER";
+const USAGE = "Usage: deno task upgrade (sleap-nn|sleap-io VERSION|latest|./FOLDER)...";
+const PACKAGES = ["sleap-nn", "sleap-io"];
 const TESTED = join(ROOT, "lib", "worker", "install", "tested");
 const PINS = join(TESTED, "packages.txt");
 /** What the tests need of the repository. */
@@ -35,14 +36,14 @@ function uv(...args: string[]): void {
 function requirementOf(name: string, release: string, scratch: string): string[] {
   if (release === "latest") return ["--upgrade-package", name, name];
   if (!release.includes("/")) return [`${name}==${release}`];
-  uv("build", "--wheel", "--out-dir", scratch, resolve(Deno.env.get("INIT_CWD") ?? ".", release));
-  return globSync(join(scratch, "*.whl"));
+  const built = join(scratch, name);
+  uv("build", "--wheel", "--out-dir", built, resolve(Deno.env.get("INIT_CWD") ?? ".", release));
+  return globSync(join(built, "*.whl"));
 }
 
 /** Returns whether every name exists and every comparison has passed. */
-async function tryRelease(
-  name: string,
-  release: string,
+async function tryReleases(
+  releases: ReadonlyMap<string, string>,
   interruption: AbortSignal,
 ): Promise<boolean> {
   await using stack = new AsyncDisposableStack();
@@ -55,18 +56,15 @@ async function tryRelease(
   uv("venv", "--python", base, venv);
   uv("pip", "sync", "--compile-bytecode", "--python", python, "--build-constraints", PINS, PINS);
   const tested = await readUpstreamSources(python);
-  uv(
-    "pip",
-    "install",
-    "--compile-bytecode",
-    "--python",
-    python,
-    ...requirementOf(name, release, scratch),
-  );
+  // They are installed together, because each may need the other's new release.
+  const wanted = [...releases].flatMap(([name, release]) => requirementOf(name, release, scratch));
+  uv("pip", "install", "--compile-bytecode", "--python", python, ...wanted);
   const candidate = await readUpstreamSources(python);
 
   const changes = sourceChanges(tested, candidate);
-  print(`From ${name} ${tested.versions[name]} to ${candidate.versions[name]}:`);
+  const steps = [...releases.keys()]
+    .map((name) => `${name} ${tested.versions[name]} to ${candidate.versions[name]}`);
+  print(`From ${steps.join(", and ")}:`);
   if (changes.length === 0) print("  No name of the inventory has changed.");
   for (const change of changes) {
     print(`  ${change.state}  ${change.name} (${change.features.join(", ")})`);
@@ -92,12 +90,16 @@ async function tryRelease(
   return failed.length === 0 && changes.every(({ state }) => state !== "missing");
 }
 
-const [name, release, ...others] = Deno.args;
-if ((name !== "sleap-nn" && name !== "sleap-io") || release === undefined || others.length > 0) {
+const releases = new Map(
+  Deno.args.flatMap((name, at) =>
+    at % 2 === 0 && PACKAGES.includes(name) ? [[name, Deno.args[at + 1] ?? ""] as const] : []
+  ),
+);
+if (releases.size === 0 || 2 * releases.size !== Deno.args.length) {
   writeSync(stderr.fd, `${USAGE}\n`);
   Deno.exit(2);
 }
 // Ctrl-C ends the current child process. This one must still delete gigabytes of packages.
 const interruption = new AbortController();
 Deno.addSignalListener("SIGINT", () => interruption.abort(new Error("Interrupted")));
-Deno.exitCode = await tryRelease(name, release, interruption.signal) ? 0 : 1;
+Deno.exitCode = await tryReleases(releases, interruption.signal) ? 0 : 1;
