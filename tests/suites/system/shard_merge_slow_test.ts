@@ -17,8 +17,8 @@ import {
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "harness/animals.py");
-/** The output of a merge that has predicted nothing itself. */
-const ONLY_MERGED = new RegExp(`^${GPU_UNNEEDED}\\nShards were predicted on cuda\\n$`);
+/** The output of a merge that has predicted nothing itself, before the notes of one run. */
+const ONLY_MERGED = `${GPU_UNNEEDED}\nShards were predicted on cuda\n`;
 
 interface Case {
   readonly name: string;
@@ -105,12 +105,12 @@ Deno.test("e2e: merged shards equal one run", { ignore: lacks("sleap-io") }, asy
     assert.equal(await pythonOutput(PYTHON, "-c", seek, join(folder, "dropped.mp4")), "False\n");
   });
   for (const { name, shards, video = "dropped.mp4", fields, ...expected } of CASES) {
-    const { damage, isMixed, notice = ONLY_MERGED } = expected;
+    const { damage, isMixed, notice } = expected;
     await test.step(name, async () => {
       const job = { kind: "track", runner: "sleap-nn", run_name: "run", package: video };
       const spec = { ...job, models: ["paced-model"], ...fields };
       const parts = shardParts(spec, shards).map((part) => part.spec);
-      await Promise.all([
+      const [said] = await Promise.all([
         run(spec, "direct"),
         ...parts.slice(0, -1).map((part, index) =>
           run(part, `shards/${index + 1}`, isMixed && index === 1 ? other : program)
@@ -119,7 +119,10 @@ Deno.test("e2e: merged shards equal one run", { ignore: lacks("sleap-io") }, asy
       const record = join(folder, "shards", "2", "shard.json");
       const recorded = JSON.parse(await Deno.readTextFile(record));
       await Deno.writeTextFile(record, JSON.stringify({ ...recorded, ...damage }));
-      assert.match(await run(parts.at(-1) ?? spec, "merged"), notice);
+      const printed = await run(parts.at(-1) ?? spec, "merged");
+      const notes = said.match(/^Note on frames: .*\n/gm) ?? [];
+      if (notice === undefined) assert.equal(printed, ONLY_MERGED + notes.join(""));
+      else assert.match(printed, notice);
       const files = ["direct", "merged"].map((name) => join(folder, name, "predictions.slp"));
       const [direct, merged] = JSON.parse(await pythonOutput(PYTHON, ANIMALS, "dump", ...files));
       assert.ok(direct.length > 0);
