@@ -10,6 +10,7 @@ import io
 import json
 import os
 import random
+import re
 import subprocess
 import sys
 from fractions import Fraction
@@ -303,7 +304,10 @@ def predict(line):
     return {
         "frames": [*shown],
         "shown": [*shown.values()],
-        "notes": notes.getvalue(),
+        # With --gui, the log goes to stderr too.
+        "notes": re.sub(
+            r"(?m)^(Starting inference|Inference complete) \|.*\n", "", notes.getvalue()
+        ),
         "warning": warning,
     }
 
