@@ -19,7 +19,11 @@ Deno.test("the device is read from sleap-nn's output", () => {
   deepEqual(lines.map(deviceIn), ["cuda", "cpu", "cuda", "mps", undefined]);
 });
 
-const PACKAGES = { "torch.py": TORCH_DEVICES, "sleap_nn/cli.py": "def cli(): print('computed')" };
+const PACKAGES = {
+  "torch.py": TORCH_DEVICES,
+  "sleap_nn/__init__.py": '__version__ = "0.3.5"',
+  "sleap_nn/cli.py": "def cli(): print('computed')",
+};
 const configured = (data: string) => ({ ...SLEAP_NN, config_content: `data_config: { ${data} }` });
 
 const runs: DeviceRun[] = [
