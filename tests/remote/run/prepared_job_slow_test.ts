@@ -234,8 +234,8 @@ test("several models are trained one after the other, and then predict", async (
   deepEqual(call(0).slice(0, 3), ["train", "--config-name", "config.yaml"]);
   deepEqual(call(1).slice(0, 3), ["train", "--config-name", "config_2.yaml"]);
   ok(call(1).includes("++trainer_config.run_name=fly.2.centered_instance"));
-  deepEqual(call(2).filter((word) => /^(track|--model_paths|-o)$/.test(word)), [
-    "track",
+  deepEqual(call(2).filter((word) => /^(predict|--model_paths|-o)$/.test(word)), [
+    "predict",
     "--model_paths",
     "--model_paths",
     "-o",
