@@ -319,6 +319,8 @@ export interface TrackOptions extends PublicJobOptions {
   readonly replace?: boolean;
   /** The minimum score for a predicted point. */
   readonly peakThreshold?: number;
+  /** The precision of the network on an NVIDIA GPU. `fp16` is faster, and moves some points. */
+  readonly precision?: "fp32" | "32" | "fp16";
   /** Only these frames, such as `0-99,200-299`. */
   readonly frames?: string;
   /** Only suggested, user-labelled or previously predicted frames. */

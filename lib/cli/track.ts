@@ -60,7 +60,8 @@ export const trackParser = merge(
     runner: trackRunnerOption,
     trainerVersion: trainerVersionOption,
     batchSize: optional(option("--batch-size", batchSizeValue, {
-      description: message`Frames per batch; halved if the GPU runs out of memory`,
+      description:
+        message`Frames per batch (default: chosen for the video and the GPU); halved if memory runs out`,
     })),
     ...predictionOptions,
     exports: multiple(

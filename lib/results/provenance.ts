@@ -12,6 +12,7 @@ import { type StageOutcome, stageOutcomesSchema } from "../protocol/job/stage_ou
 import { compiledForMany, decodeJson } from "../protocol/decoding/decode.ts";
 import { kindTraits } from "../protocol/job/job_kind.ts";
 import type { Properties } from "../protocol/worker/worker.ts";
+import { networkSchema, type RunFacts } from "../sleap/labels/core/run_facts.ts";
 import { overlapSchema } from "../sleap/labels/core/validation_overlap.ts";
 import { readLastEpoch } from "../sleap/labels/model_log.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
@@ -138,6 +139,8 @@ const provenanceSchema = z.object({
   stage_outcomes: stageOutcomesSchema.optional(),
   /** Identifies the run in every file that is saved from its predictions. Absent up to version 0.7.0. */
   origin: z.string().exactOptional(),
+  /** Absent up to version 0.8.0, and without a model. */
+  network: networkSchema.exactOptional(),
   /** Paths are relative to the record. */
   results: z.array(resultSchema),
   /** The files that earlier exports of the same input have left, with its digest at that time. */
@@ -226,7 +229,7 @@ export async function saveProvenance(
         ...info,
         ...(isRecorded && { outcome: ending }),
         ...(reductions.length > 0 && { batch_size_reductions: reductions }),
-        ...!isTraining && await originOf(folder, group),
+        ...!isTraining && await runFactsOf(folder, group),
         results,
       });
     } catch (cause) {
@@ -243,14 +246,13 @@ export async function saveProvenance(
 }
 
 /** A plain trainer may give any file the name of predictions. */
-async function originOf(folder: string, files: readonly FileEntry[]): Promise<{ origin?: string }> {
+async function runFactsOf(folder: string, files: readonly FileEntry[]): Promise<RunFacts> {
   const predictions = files.find(({ path }) => isPredictionsFile(path));
   if (predictions === undefined) return {};
   const { borrowResultReader } = await import("../sleap/labels/result_reader.ts");
   await using reader = borrowResultReader();
   try {
-    const origin = await reader.labels.origin(join(folder, predictions.path));
-    return origin === null ? {} : { origin };
+    return await reader.labels.runFacts(join(folder, predictions.path));
   } catch (error) {
     if (error instanceof LabelsRefused) return {};
     throw error;

@@ -1,12 +1,14 @@
-/** Compares a job on full-sized video with sleap-nn and with plain decoding, on a simulated GPU. */
+/** Guards the CPU time of a job on full-sized video, beside sleap-nn and plain reading, on a simulated GPU. */
 
 import { deepEqual, ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { z } from "zod";
+import type { Program } from "../../lib/demo/lab/program.ts";
 import { QUALITY_NAME } from "../../lib/sleap/runner/result_files.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import { awaitStandby } from "../../tests/suites/system/harness/batch_comparison.ts";
+import { HANG_MS } from "../../tests/suites/system/harness/condition.ts";
 import { failedShortcuts } from "../../tests/suites/system/harness/failed_shortcuts.ts";
 import { PIPELINES, type SleapNnLab } from "../../tests/suites/system/harness/sleap_nn_lab.ts";
 import type { Bench, Measurement } from "./bench.ts";
@@ -21,7 +23,7 @@ const switchSchema = z.enum(["on", "off"]).default("on");
 const settingsSchema = z.object({
   videos: z.coerce.number().int().min(1).max(100).default(1),
   // A video can end only before a key frame, because it is not encoded again.
-  frames: z.coerce.number().min(250).max(50_000).multipleOf(250).default(3_000),
+  frames: z.coerce.number().min(250).max(200_000).multipleOf(250).default(3_000),
   picture: z.enum(["grey", "colour"]).default("grey"),
   tracking: switchSchema,
   baseline: switchSchema,
@@ -35,7 +37,7 @@ interface Case extends z.infer<typeof settingsSchema> {
 }
 
 /**
- * Times each command up to its results on disk. The job also exports csv and h5, and measures the
+ * Measures each command up to its results on disk. Its wall time says nothing about a real GPU. The job also exports csv and h5, and measures the
  * quality. The baseline does neither. It gets the same settings and videos, each in a command.
  * Fails if their predictions differ, the GPU misses a frame, or a shortcut fails. Linux only.
  */
@@ -52,7 +54,7 @@ export const bench: Bench = {
     },
     picture: { value: "grey|colour", summary: "The kind of video (default: grey)" },
     videos: { value: "N", summary: "Number of videos (default: 1)" },
-    frames: { value: "N", summary: "Frames in each, in steps of 250 up to 50000 (default: 3000)" },
+    frames: { value: "N", summary: "Frames in each, in steps of 250 up to 200000 (default: 3000)" },
     tracking: { value: "on|off", summary: "Whether identities are tracked (default: on)" },
     baseline: { value: "on|off", summary: "Whether to compare with sleap-nn (default: on)" },
   },
@@ -69,23 +71,33 @@ export const bench: Bench = {
     const cost = decodingSchema.parse(JSON.parse(await lab.runPython("-B", FILES, "decode", clip)));
     yield {
       picture,
-      run: "decoding",
+      run: "reading",
       frame_bytes: Math.round(cost.bytes),
       frames_per_s: rounded(cost.rate),
       cpu_per_frame_ms: rounded(cost.cpuMs),
     };
-    // A worker sets this for its jobs. Without it, the baseline's idle threads would spin.
-    Deno.env.set("OMP_WAIT_POLICY", "PASSIVE");
     const gpu = stack.use(new SimulatedGpu());
-    await gpu.install(lab);
-    const worker = await lab.addWorkerWithStandby();
+    const tools = await gpu.install(lab);
+    // The device's work on other threads could not be left out.
+    Deno.env.set("OMP_NUM_THREADS", "1");
+    const program = lab.lab.start(
+      ["worker", "--json", "--untried", "--drain-timeout=0", "--sleap-nn", lab.sleapNn],
+      {
+        PATH: `${tools}:${Deno.env.get("PATH")}`,
+        OMP_NUM_THREADS: "1",
+        SLEAP_RTC_STANDBY: "on",
+      },
+    );
+    await program.line(({ event }) => event === "ready", "its ready line", HANG_MS);
     let jobs = 0;
     for (const pipeline of pipelines) {
       const models = PIPELINES[pipeline].map((head) => join(inputs, head));
       for (let round = 1; round <= rounds; round++) {
-        await awaitStandby(worker, ++jobs);
+        await awaitStandby({ program }, ++jobs);
         const folder = lab.path(`case${jobs}`);
-        for await (const figures of compare(lab, gpu, { ...settings, clip, models, folder })) {
+        for await (
+          const figures of compare(lab, gpu, program, { ...settings, clip, models, folder })
+        ) {
           yield { round, pipeline, picture, frames, ...figures };
         }
       }
@@ -96,6 +108,7 @@ export const bench: Bench = {
 async function* compare(
   lab: SleapNnLab,
   gpu: SimulatedGpu,
+  worker: Program,
   { clip, models, folder, videos, frames, tracking, baseline }: Case,
 ): AsyncGenerator<Measurement> {
   const names = Array.from({ length: videos }, (_, index) => `day${index + 1}`);
@@ -110,10 +123,16 @@ async function* compare(
   const output = join(folder, "job");
 
   const predict = async () => {
-    const options = ["--device", "cpu", "-o", expected, ...shared("--model_paths", "--max_tracks")];
+    const options = [
+      "--device",
+      "cuda",
+      "-o",
+      expected,
+      ...shared("--model_paths", "--max_tracks"),
+    ];
     for (const path of paths) await lab.direct("predict", "-i", path, ...options);
   };
-  const ignored = [lab.lab.server.pid, ...lab.lab.workers.map(({ program }) => program.pid)];
+  const ignored = [lab.lab.server.pid, worker.pid];
   const direct = baseline === "on" && await gpu.measure(predict, { videos, frames, ignored });
   if (direct) yield { run: "sleap-nn", videos, ...direct };
 
@@ -132,9 +151,5 @@ async function* compare(
   }
   const compared = [...direct ? [expected] : [], ...results("predictions.slp")];
   await lab.runPython("-B", FILES, "compare", ...compared);
-  const ratio = direct && {
-    speedup: rounded(job.frames_per_s / direct.frames_per_s),
-    steady_speedup: rounded(job.steady_frames_per_s / direct.steady_frames_per_s),
-  };
-  yield { run: "job", videos, ...job, ...ratio };
+  yield { run: "job", videos, ...job };
 }

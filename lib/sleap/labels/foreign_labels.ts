@@ -21,6 +21,7 @@ import type { PhaseCount } from "../../protocol/job/progress.ts";
 import type { LabelsUse } from "../runner/labels_use.ts";
 import type { LabelAnswer, LabelMessage, LabelQuery } from "./label_thread.ts";
 import { type PoseOutline, poseOutlineSchema } from "./core/pose_outline.ts";
+import { type RunFacts, runFactsSchema } from "./core/run_facts.ts";
 import {
   type PoseDifference,
   poseDifferenceSchema,
@@ -193,8 +194,8 @@ export class ForeignLabels implements AsyncDisposable {
     return await this.#ask({ type: "outline", file }, poseOutlineSchema);
   }
 
-  async origin(file: string): Promise<PoseOutline["origin"]> {
-    return await this.#ask({ type: "origin", file }, z.string().nullable());
+  async runFacts(file: string): Promise<RunFacts> {
+    return await this.#ask({ type: "run_facts", file }, runFactsSchema);
   }
 
   /** Returns the export formats in which releases up to 0.7.0 have lost poses of `file`. */

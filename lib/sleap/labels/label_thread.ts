@@ -8,7 +8,7 @@ import type { LabelsUse } from "../runner/labels_use.ts";
 import { thinnedCounts } from "../runner/thinned_counts.ts";
 import { type PathPair, pathTranslator } from "../../text/path_translation.ts";
 import type { ReviewQuery, SuggestionQuery } from "./review/review_source.ts";
-import { readOrigin, readOutline } from "./pose_outline.ts";
+import { readOutline, readRunFacts } from "./pose_outline.ts";
 import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions, readPoses } from "./prediction_preview.ts";
 import type { PoseRange } from "./preview_schema.ts";
@@ -35,8 +35,8 @@ export type LabelQuery =
   | { readonly type: "videos"; readonly files: readonly string[] }
   /** The body parts of `file`, and the rate and length of its first video. */
   | { readonly type: "outline"; readonly file: string }
-  /** What identifies the run that made `file`. */
-  | { readonly type: "origin"; readonly file: string }
+  /** What `file` says about the run that made it. */
+  | { readonly type: "run_facts"; readonly file: string }
   /** The formats in which earlier releases have lost poses of `file`. */
   | { readonly type: "lossy_formats"; readonly file: string }
   /** Write a table of `file`. */
@@ -105,8 +105,8 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await forEach(query.files, listVideos);
     case "outline":
       return await readOutline(query.file);
-    case "origin":
-      return await readOrigin(query.file);
+    case "run_facts":
+      return await readRunFacts(query.file);
     case "lossy_formats":
       return await (await import("./tables/compat/lossy_formats.ts")).readLossyFormats(query.file);
     case "write_table": {

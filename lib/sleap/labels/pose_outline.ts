@@ -5,6 +5,7 @@ import { z } from "zod";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { nameOf } from "../runner/foreign_path.ts";
 import type { PoseOutline } from "./core/pose_outline.ts";
+import { networkSchema, type RunFacts } from "./core/run_facts.ts";
 import { storedProvenance } from "./stored_provenance.ts";
 import { LabelTable } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
@@ -33,9 +34,16 @@ export async function readOutline(path: string): Promise<PoseOutline> {
   });
 }
 
-/** Returns only the outline's origin, which costs far less. @throws {LabelsRefused} Likewise. */
-export function readOrigin(path: string): Promise<PoseOutline["origin"]> {
-  return withLabelsFile(path, "r", (file) => originOf(storedProvenance(file)).origin);
+/** Costs far less than the outline. @throws {LabelsRefused} If the file is damaged. */
+export async function readRunFacts(path: string): Promise<RunFacts> {
+  const provenance = await withLabelsFile(path, "r", storedProvenance);
+  const { origin } = originOf(provenance);
+  // Shards that differ in these list them one by one, and the file as a whole has none.
+  const [own, ours] = ["inference_config", "network"].map((name) =>
+    decodeJson(provenance.get(name) ?? "", networkSchema)
+  );
+  const network = own?.ok && { ...own.value, ...ours?.ok && ours.value };
+  return { ...origin !== null && { origin }, ...network && { network } };
 }
 
 /** A video of unknown length reaches at least to its last frame with poses. */

@@ -39,11 +39,13 @@ import START_VALUES from "./sleap_rtc_worker/hooks/start_values.py" with { type:
 import TRACKER_INPUT from "./sleap_rtc_worker/hooks/tracker_input.py" with { type: "text" };
 import TRAINING_HOOK from "./sleap_rtc_worker/hooks/training_hook.py" with { type: "text" };
 import TRIAL_NETWORK from "./sleap_rtc_worker/hooks/trial_network.py" with { type: "text" };
+import TRIAL_VIDEO from "./sleap_rtc_worker/hooks/trial_video.py" with { type: "text" };
 import POSES_INIT from "./sleap_rtc_worker/poses/__init__.py" with { type: "text" };
 import ARRAYS from "./sleap_rtc_worker/poses/arrays.py" with { type: "text" };
 import FLAT_TABLES from "./sleap_rtc_worker/poses/flat_tables.py" with { type: "text" };
 import SHOWN_POSES from "./sleap_rtc_worker/poses/shown_poses.py" with { type: "text" };
 import PREDICTION_INIT from "./sleap_rtc_worker/prediction/__init__.py" with { type: "text" };
+import BATCH_SIZE from "./sleap_rtc_worker/prediction/batch_size.py" with { type: "text" };
 import CHECKPOINTS from "./sleap_rtc_worker/prediction/checkpoints.py" with { type: "text" };
 import DAMAGE_REPORT from "./sleap_rtc_worker/prediction/damage_report.py" with { type: "text" };
 import FOLLOWER from "./sleap_rtc_worker/prediction/follower.py" with { type: "text" };
@@ -57,6 +59,7 @@ import PICTURES from "./sleap_rtc_worker/prediction/pictures.py" with { type: "t
 import PLAIN_COMMAND from "./sleap_rtc_worker/prediction/plain_command.py" with { type: "text" };
 import POSE_FILTERS from "./sleap_rtc_worker/prediction/pose_filters.py" with { type: "text" };
 import RECORD_FORMAT from "./sleap_rtc_worker/prediction/record_format.py" with { type: "text" };
+import RECORDING from "./sleap_rtc_worker/prediction/recording.py" with { type: "text" };
 import RECORDS from "./sleap_rtc_worker/prediction/records.py" with { type: "text" };
 import RESULT from "./sleap_rtc_worker/prediction/result.py" with { type: "text" };
 import RETRACKING from "./sleap_rtc_worker/prediction/retracking.py" with { type: "text" };
@@ -64,6 +67,7 @@ import SETTINGS from "./sleap_rtc_worker/prediction/settings.py" with { type: "t
 import SHARD from "./sleap_rtc_worker/prediction/shard.py" with { type: "text" };
 import SOURCE from "./sleap_rtc_worker/prediction/source.py" with { type: "text" };
 import TRACKERS from "./sleap_rtc_worker/prediction/trackers.py" with { type: "text" };
+import TUNING from "./sleap_rtc_worker/prediction/tuning.py" with { type: "text" };
 import PROGRAMS_INIT from "./sleap_rtc_worker/programs/__init__.py" with { type: "text" };
 import COMPILE_PACKAGE from "./sleap_rtc_worker/programs/compile_package.py" with { type: "text" };
 import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/programs/convert_legacy_config.py" with {
@@ -100,13 +104,13 @@ import SHORTCUTS_INIT from "./sleap_rtc_worker/shortcuts/__init__.py" with { typ
 import CHECKED_CALLS from "./sleap_rtc_worker/shortcuts/checked_calls.py" with { type: "text" };
 import FAST_FEEDING from "./sleap_rtc_worker/shortcuts/fast_feeding.py" with { type: "text" };
 import FAST_GROUPING from "./sleap_rtc_worker/shortcuts/fast_grouping.py" with { type: "text" };
-import FAST_PICTURES from "./sleap_rtc_worker/shortcuts/fast_pictures.py" with { type: "text" };
 import FRAME_CACHE from "./sleap_rtc_worker/shortcuts/frame_cache.py" with { type: "text" };
-import FRAME_PREPARATION from "./sleap_rtc_worker/shortcuts/frame_preparation.py" with {
+import FRAME_SCORES from "./sleap_rtc_worker/shortcuts/frame_scores.py" with { type: "text" };
+import GROUPING_THREAD from "./sleap_rtc_worker/shortcuts/grouping_thread.py" with { type: "text" };
+import KEPT_MODEL from "./sleap_rtc_worker/shortcuts/kept_model.py" with { type: "text" };
+import PARALLEL_READING from "./sleap_rtc_worker/shortcuts/parallel_reading.py" with {
   type: "text",
 };
-import FRAME_SCORES from "./sleap_rtc_worker/shortcuts/frame_scores.py" with { type: "text" };
-import KEPT_MODEL from "./sleap_rtc_worker/shortcuts/kept_model.py" with { type: "text" };
 import POSE_LAYERS from "./sleap_rtc_worker/shortcuts/pose_layers.py" with { type: "text" };
 import SPARSE_TARGETS from "./sleap_rtc_worker/shortcuts/sparse_targets.py" with { type: "text" };
 import THREADED_MAP from "./sleap_rtc_worker/shortcuts/threaded_map.py" with { type: "text" };
@@ -177,11 +181,13 @@ export const WORKER_FILES = {
   "hooks/tracker_input.py": TRACKER_INPUT,
   "hooks/training_hook.py": TRAINING_HOOK,
   "hooks/trial_network.py": TRIAL_NETWORK,
+  "hooks/trial_video.py": TRIAL_VIDEO,
   "poses/__init__.py": POSES_INIT,
   "poses/arrays.py": ARRAYS,
   "poses/flat_tables.py": FLAT_TABLES,
   "poses/shown_poses.py": SHOWN_POSES,
   "prediction/__init__.py": PREDICTION_INIT,
+  "prediction/batch_size.py": BATCH_SIZE,
   "prediction/checkpoints.py": CHECKPOINTS,
   "prediction/damage_report.py": DAMAGE_REPORT,
   "prediction/follower.py": FOLLOWER,
@@ -195,6 +201,7 @@ export const WORKER_FILES = {
   "prediction/plain_command.py": PLAIN_COMMAND,
   "prediction/pose_filters.py": POSE_FILTERS,
   "prediction/record_format.py": RECORD_FORMAT,
+  "prediction/recording.py": RECORDING,
   "prediction/records.py": RECORDS,
   "prediction/result.py": RESULT,
   "prediction/retracking.py": RETRACKING,
@@ -202,6 +209,7 @@ export const WORKER_FILES = {
   "prediction/shard.py": SHARD,
   "prediction/source.py": SOURCE,
   "prediction/trackers.py": TRACKERS,
+  "prediction/tuning.py": TUNING,
   "programs/__init__.py": PROGRAMS_INIT,
   "programs/compile_package.py": COMPILE_PACKAGE,
   "programs/convert_legacy_config.py": CONVERT_LEGACY_CONFIG,
@@ -232,11 +240,11 @@ export const WORKER_FILES = {
   "shortcuts/checked_calls.py": CHECKED_CALLS,
   "shortcuts/fast_feeding.py": FAST_FEEDING,
   "shortcuts/fast_grouping.py": FAST_GROUPING,
-  "shortcuts/fast_pictures.py": FAST_PICTURES,
   "shortcuts/frame_cache.py": FRAME_CACHE,
-  "shortcuts/frame_preparation.py": FRAME_PREPARATION,
   "shortcuts/frame_scores.py": FRAME_SCORES,
+  "shortcuts/grouping_thread.py": GROUPING_THREAD,
   "shortcuts/kept_model.py": KEPT_MODEL,
+  "shortcuts/parallel_reading.py": PARALLEL_READING,
   "shortcuts/pose_layers.py": POSE_LAYERS,
   "shortcuts/sparse_targets.py": SPARSE_TARGETS,
   "shortcuts/threaded_map.py": THREADED_MAP,

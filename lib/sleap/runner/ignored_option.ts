@@ -88,7 +88,12 @@ function modelRules(
     [MODEL_OPTIONS, types.length === 0, "without a model"],
     [limit, types.length === 0, `without a model. ${culling}`],
     [limit, String(types) === "single_instance", "on a single-instance model"],
-    [["peak_threshold"], String(types) === EXPORTED, "on an exported model, which has its own"],
+    [
+      ["peak_threshold", "precision"],
+      String(types) === EXPORTED,
+      "on an exported model, which has its own",
+    ],
+    [["precision"], types.includes("embedding"), "with an embedding model"],
     [GROUPING_OPTIONS, lacks(/bottomup/), "without a bottom-up model"],
     [MASK_OPTIONS, lacks(/segmentation/), "without a segmentation model"],
   ];

@@ -48,10 +48,10 @@ export const MASK_OPTIONS = [
 ];
 /** The options that only a model's prediction reads. */
 export const MODEL_OPTIONS = [
-  ...names(`batch_size peak_threshold only exclude_user_labeled centroid_only centroid_output
-    centroid_peak_threshold filter_min_centroid_distance ensure_rgb no-ensure_rgb ensure_grayscale
-    no-ensure_grayscale max_height max_width input_scale crop_size anchor_part runtime
-    integral_refinement integral_patch_size bbox_nms_iou`),
+  ...names(`batch_size peak_threshold precision only exclude_user_labeled centroid_only
+    centroid_output centroid_peak_threshold filter_min_centroid_distance ensure_rgb no-ensure_rgb
+    ensure_grayscale no-ensure_grayscale max_height max_width input_scale crop_size anchor_part
+    runtime integral_refinement integral_patch_size bbox_nms_iou`),
   ...GROUPING_OPTIONS,
   ...MASK_OPTIONS,
 ];

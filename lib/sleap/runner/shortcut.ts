@@ -1,12 +1,14 @@
 /** Says which shortcuts of the Python package a worker may use, and reads their failures. */
 
 import FEATURES from "../python/sleap_rtc_worker/upstream/inventory.json" with { type: "json" };
+import { isAtLeast } from "./sleap_nn_version.ts";
 
 /** The shortcuts that the self-test's predictions use. Each comes after those that it needs. */
 export const PREDICTION_SHORTCUTS = [
   "warm_fork",
   "kept_model",
   "fast_feeding",
+  "fast_grouping",
   "streamed_saving",
   "parallel_tracking",
   "fast_scoring",
@@ -39,9 +41,12 @@ export function untestedShortcuts(
   { version = "", isFromSource }: Releases,
 ): Shortcut[] {
   return SHORTCUTS.filter((shortcut) => {
-    const { versions } = FEATURES[shortcut];
-    if (typeof versions === "string") return false;
-    return isFromSource === true || !versions.includes(version);
+    const feature = FEATURES[shortcut];
+    if (typeof feature.versions === "string") return false;
+    if ("needless_from" in feature && isAtLeast(version, feature.needless_from)) return false;
+    // No registry has a pre-release, so it is installed from its source.
+    const mayDiffer = isFromSource === true && !/[a-z]/.test(version);
+    return mayDiffer || !feature.versions.includes(version);
   });
 }
 

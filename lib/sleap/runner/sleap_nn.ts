@@ -53,8 +53,8 @@ const NEEDED = new RegExp(
 );
 const HOLDS_WEIGHTS = /^(best|last)\.ckpt$|^best_model\.h5$|^model\.(onnx|trt|safetensors)$/;
 
-/** sleap-nn's smallest network, trained for one step. Its scale makes predictions resize frames. */
-const TRIAL_CONFIG = `data_config: { preprocessing: { scale: 0.5 } }
+/** sleap-nn's smallest network, trained for one step. It takes colour, and resizes its frames. */
+const TRIAL_CONFIG = `data_config: { preprocessing: { scale: 0.5, ensure_rgb: true } }
 model_config:
   backbone_config: { unet: { filters: 4, max_stride: 8, output_stride: 4 } }
   head_configs: { single_instance: { confmaps: { sigma: 2.5, output_stride: 4 } } }
@@ -93,7 +93,9 @@ export const sleapNn = defineRunner<Training | TrackingRequest>({
   trialPrediction: (isTracked) => ({
     kind: "track",
     runner: "sleap-nn",
-    package: "animal.mp4",
+    package: "animal.mkv",
+    // These need a jump over dropped frames.
+    frames: "30-1049",
     run_name: "trial",
     models: ["trial"],
     batch_size: 50,

@@ -8,7 +8,6 @@ import type { RunnerJob, Stage } from "./runner.ts";
 import type { Executables, RunnerPaths } from "./runner_command.ts";
 import { shardFolders } from "./shard_files.ts";
 import {
-  DEFAULT_BATCH_SIZE,
   numberedName,
   predictionArgs,
   predictionOptionArgs,
@@ -52,7 +51,7 @@ export function predictionStages(
   const merged = shard === undefined ? shardFolders(count).map((one) => paths.inputOf(one)) : [];
   const title = merged.length > 0 ? "Merging the shards" : "Predicting";
   return predictionSettingsOf(spec).map((settings, index, { length }): Stage => {
-    const { frames, batch_size = DEFAULT_BATCH_SIZE } = settings;
+    const { frames, batch_size = null } = settings;
     const order: ProgramOrders["predict"] = {
       source: paths.inputOf(spec.package),
       models,
@@ -64,12 +63,13 @@ export function predictionStages(
       only_saves: false,
       releases_gpu: index === length - 1,
       cores: executables.cores ?? null,
+      precision: settings.precision === "fp16" ? "fp16" : "fp32",
       digests: paths.digests ?? {},
     };
     const isPlain = trainerPythonOf(executables) === undefined;
     const args = isPlain
       ? predictionArgs(order.source, models, { output, index, settings })
-      : predictionOptionArgs({ ...settings, frames: undefined });
+      : predictionOptionArgs({ ...settings, frames: undefined, precision: undefined });
     const commandFor = (only_saves: boolean) =>
       sleapNnCommand(executables, args, orderArgs("predict", { ...order, only_saves }));
     const stage = {

@@ -80,8 +80,10 @@ export interface ProgramOrders {
     /** The files to write. */
     readonly predictions: string;
     readonly records: string;
-    /** Set if it records only one range of the frames. The batch size decides where those join. */
-    readonly shard: Readonly<Record<"index" | "count" | "batch_size", number>> | null;
+    /** Set if it records only one range of the frames. A job's own batch size decides where those join. */
+    readonly shard:
+      | { readonly index: number; readonly count: number; readonly batch_size: number | null }
+      | null;
     /** The folders of the shards from whose records it continues. */
     readonly merged: readonly string[];
     /** Whether it saves the recorded frames, and neither predicts nor tracks. */
@@ -90,6 +92,8 @@ export interface ProgramOrders {
     readonly releases_gpu: boolean;
     /** The job's share of the worker's cores. */
     readonly cores: number | null;
+    /** sleap-nn 0.3 has no option for it. */
+    readonly precision: "fp32" | "fp16";
     /** Those of uploaded weights, by their paths, so that a kept model is recognized at once. */
     readonly digests: Readonly<Record<string, string>>;
   };

@@ -46,6 +46,11 @@ const FIELD_ROWS = [{
   metavar: "SCORE",
   purpose: "Minimum score for a predicted point",
 }, {
+  key: "precision",
+  field: "precision",
+  kind: ["fp32", "32", "fp16"],
+  purpose: "Precision of the network on an NVIDIA GPU; fp16 is faster, and moves some points",
+}, {
   key: "only",
   field: "frame_filter",
   kind: ["suggested", "user", "predicted"],

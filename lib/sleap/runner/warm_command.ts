@@ -32,7 +32,6 @@ export const PREDICTION_MODULES = [
   "sleap_nn.inference.layers.exported",
   "torch.utils.serialization",
   "sleap_rtc_worker.prediction.job",
-  "sleap_rtc_worker.shortcuts.fast_feeding",
 ] as const;
 
 /** The additional imports of a training. */

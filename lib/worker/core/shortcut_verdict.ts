@@ -5,7 +5,7 @@ import type { Shortcut, ShortcutFault } from "../../sleap/runner/shortcut.ts";
 /**
  * The compared columns of a file of predictions, and how far each may differ. `trial_network.py`
  * makes a score's unit the network's largest output, of which TF32 rounds off about 0.001. It also
- * makes any other input move a point by 4 pixels or more.
+ * makes any other picture move a point by a whole cell.
  */
 export const TOLERANCES = {
   frames: { video: 0, frame_idx: 0, instance_id_start: 0, instance_id_end: 0 },
@@ -15,6 +15,29 @@ export const TOLERANCES = {
 
 /** The values of those columns, by names such as `frames.video`. */
 export type TrialColumns = Readonly<Record<string, readonly number[]>>;
+
+/** The maps of `trial_network.py` have so many cells in a row, of so many pixels each. */
+const MAP_CELLS = 8;
+const CELL_PIXELS = 4;
+/** Those of `trial_video.py`: the frames that are grey, and the bit that the later ones set. */
+const GREY_FRAMES = 40;
+const BLUE = 2 ** 11;
+
+/** Names the first frame for which the network has seen another picture, by the code in its pose. */
+export function wrongPictureIn(columns: TrialColumns): string | undefined {
+  const { "frames.frame_idx": frames = [], "pred_points.x": xs = [], "pred_points.y": ys = [] } =
+    columns;
+  if (frames.length === 0) return "it predicted no frame";
+  const cell = (pixels = NaN) => Math.round(pixels / CELL_PIXELS);
+  const place = (point: number) => cell(xs[point]) + MAP_CELLS * cell(ys[point]);
+  for (const [row, frame] of frames.entries()) {
+    const first = row * xs.length / frames.length;
+    const code = place(first) + MAP_CELLS ** 2 * place(first + 1);
+    if (code % BLUE !== frame) return `frame ${frame} got the picture of frame ${code % BLUE}`;
+    if (code >= BLUE !== frame >= GREY_FRAMES) return `frame ${frame} got the wrong colours`;
+  }
+  return undefined;
+}
 
 /** Returns what the same prediction gives without tracking. */
 export function withoutTracks(columns: TrialColumns): TrialColumns {

@@ -5,6 +5,7 @@
  */
 
 import { join } from "node:path";
+import { shortageIn } from "../../base/disk_shortage.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { isOwnEntry } from "../../files/jobs/own_entries.ts";
@@ -60,12 +61,12 @@ export async function tryTrainer(given: TrialOptions): Promise<TrialResult> {
   const mayBeSandbox = options.sandbox !== undefined && error !== undefined &&
     !("isLate" in inside) && !isOutOfGpuMemory(error) && !options.ended.aborted;
   const isExplained = inside.state === "fails" && inside.advice === CLOSED_PATH_ADVICE;
-  if (!mayBeSandbox || isExplained) return resultOf(inside);
+  if (!mayBeSandbox || isExplained) return resultOf(inside, options);
   const outside = await attempt({ ...options, sandbox: undefined });
   const isBetter = outside.state === "works" &&
     (outside.lastError === undefined || inside.state === "fails");
-  if (isBetter) return resultOf(fails(errorQuote(error), SANDBOX_ADVICE));
-  return resultOf(inside.state === "fails" ? outside : inside);
+  if (isBetter) return resultOf(fails(errorQuote(error), SANDBOX_ADVICE), options);
+  return resultOf(inside.state === "fails" ? outside : inside, options);
 }
 
 /**
@@ -89,8 +90,14 @@ async function prepareCaches(options: Trial): Promise<void> {
   sandbox.useBytecode(python, own.includes(true) ? bytecodeFolder : undefined);
 }
 
-function resultOf(attempt: Attempt): TrialResult {
-  if (attempt.state === "works") return attempt;
+/** Any error is a fault, unless a full GPU or disk explains it, or a plain trainer has made it. */
+function resultOf(attempt: Attempt, options: TrialOptions): TrialResult {
+  if (attempt.state === "works") {
+    const { lastError: error } = attempt;
+    const isExcused = error === undefined || testedPython(options) === undefined ||
+      isOutOfGpuMemory(error) || shortageIn(error) !== undefined;
+    return isExcused ? attempt : { state: "fails", reason: errorQuote(error) };
+  }
   const { quote, advice } = attempt;
   return { state: "fails", reason: advice === undefined ? quote : `${quote}: ${advice}` };
 }

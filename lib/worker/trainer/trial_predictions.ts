@@ -2,8 +2,8 @@
  * The self-test's predictions: one by plain sleap-nn, and a batch of two with the shortcuts, which
  * must give the same results. They take turns on the GPU, which may be in exclusive mode.
  *
- * The video is H.264, in Base64, from `tests/fixtures/generate.py`. It is just long enough to be
- * tracked and saved while it is predicted.
+ * The video is in Base64, and `trial_video.py` describes it. It is just long enough to be tracked and
+ * saved while it is predicted.
  */
 
 import { Buffer } from "node:buffer";
@@ -41,6 +41,7 @@ import {
   TOLERANCES,
   type TrialColumns,
   withoutTracks,
+  wrongPictureIn,
 } from "../core/shortcut_verdict.ts";
 import { runPlanOf } from "./job_process.ts";
 import {
@@ -53,7 +54,7 @@ import {
   tryPlan,
   writeTexts,
 } from "./trial_step.ts";
-import TRIAL_VIDEO from "./trial_video.mp4.txt" with { type: "text" };
+import TRIAL_VIDEO from "./trial_video.mkv.txt" with { type: "text" };
 import { WarmSlot } from "./warm_slot.ts";
 
 const JOB = "trial";
@@ -123,6 +124,8 @@ export class TrialPredictions implements AsyncDisposable {
     if (plain.state === "fails") return { ...plain, quote: located(plain.quote) };
     const expected = plain.lastError ?? await this.#read();
     if (typeof expected === "string") return { ...plain, lastError: located(expected) };
+    const wrong = wrongPictureIn(expected);
+    if (wrong !== undefined) return fails(located(wrong));
     return { ...plain, ...await this.#testShortcuts(expected) };
   }
 

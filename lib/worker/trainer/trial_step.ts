@@ -48,7 +48,7 @@ export interface Passed {
   readonly state: "works";
   /** The reported device, such as `cuda:0`. */
   readonly device: string | undefined;
-  /** An error that may be specific to the test, and so not the machine's fault. */
+  /** An error that is not known to be the machine's fault. */
   readonly lastError?: string;
   /** The line of a patch that has turned itself off. */
   readonly notice?: string;

@@ -1,7 +1,7 @@
 """Handles the benchmark's videos and results.
 
 repeat CLIP FRAMES VIDEO...  fills each video with the clip's packets
-decode CLIP                  prints the cost of decoding a frame, without converting it, as JSON
+decode CLIP                  prints the cost of reading a frame with OpenCV, as JSON
 compare EXPECTED RESULT...   fails unless the points, scores and tracks are identical
 """
 
@@ -35,7 +35,7 @@ def repeat(clip: str, frames: str, *videos: str) -> None:
 def decode(clip: str) -> None:
     capture = cv2.VideoCapture(clip)
     start, cpu_start = time.monotonic(), time.process_time()
-    frames = sum(iter(capture.grab, False))
+    frames = sum(iter(lambda: capture.read()[0], False))
     figures = {
         "rate": frames / (time.monotonic() - start),
         "cpuMs": 1000 * (time.process_time() - cpu_start) / frames,

@@ -1,8 +1,7 @@
-"""Replaces the work of a GPU, which is the network and the peak finding, with a timed wait.
+"""Answers in place of the network and the peak finding, on the device of `strict_cuda.py`.
 
 The rest of sleap-nn runs unchanged. The answers are the poses of the frame whose number the picture
-shows. Their scores hold a checksum of the input's pixels and strides, so a changed input changes
-the results. The CPU time of launching kernels is not simulated.
+shows. That device computes on the CPU, so the time of its operations is counted, to be left out.
 
 Each batch is reported to the local UDP port in the file `gpu_port`, since a job in its sandbox
 cannot write to the benchmark's files.
@@ -12,26 +11,15 @@ import json
 import socket
 import threading
 import time
-import zlib
 from pathlib import Path
 from typing import Any
 
 import numpy as np
+import strict_cuda
 import torch
 from gpu_scene import BITS, EDGES, MISSES, MODELS, PAF_STRIDE, SIZE, mask_of, true_poses
 
-# A frame takes 8 ms. A top-down pair divides that between the frame and its two crops.
-IMAGE_MS = {"centroid": 2, "centered_instance": 3, "bottomup": 8, "single_instance": 8}
 JITTER_PIXELS = 0.3
-
-
-def checksum_of(image: Any, strides: tuple[int, ...]) -> int:
-    """Sums the rows and the columns first, which is several times faster than hashing them."""
-    pixels = image.numpy()
-    in_memory_order = pixels.transpose(np.argsort(pixels.strides)[::-1])
-    rows = np.ascontiguousarray(in_memory_order).reshape(-1, image.shape[-1]).view(np.uint64)
-    layout = repr((image.shape, strides, image.dtype)).encode()
-    return zlib.crc32(rows.sum(0).tobytes() + rows.sum(1).tobytes() + layout)
 
 
 def number_of(image: Any) -> int:
@@ -64,30 +52,24 @@ def local_peaks(answer: Any, **_options: Any) -> tuple[Any, ...]:
 
 
 class Gpu:
-    """Runs one batch at a time."""
-
     def __init__(self) -> None:
         self.poses = true_poses()
-        self.jitter = np.random.default_rng(1).normal(0, JITTER_PIXELS, self.poses.shape)
-        self.poses += self.jitter
+        self.poses += np.random.default_rng(1).normal(0, JITTER_PIXELS, self.poses.shape)
         self.poses[mask_of(MISSES)] = np.nan
         self.port = int(Path(__file__).with_name("gpu_port").read_text())
-        self.free_at = 0.0
-        self.lock = threading.Lock()
+        # Since the last report: the device's operations and their CPU time, and the driving thread's clock.
+        self.operations, self.device_s, self.reported_s = 0, 0.0, 0.0
 
     def answer(self, head: str, images: Any, numbers: list[int]) -> dict[str, Any]:
         """In place of confidence maps, returns x, y and score by image, part and animal."""
-        checksums = np.array([checksum_of(image, images.stride()) for image in images])
         points = self.poses[numbers]
         if head == "centroid":
             points = points[:, :, :1]
         elif head == "centered_instance":
             # A crop shows no number, so its animal always faces the same way.
             pose = self.poses[0, 0] - self.poses[0, 0, 0] + images.shape[-1] / 2
-            points = pose + self.jitter[checksums % len(self.jitter), :1]
-        scores = (0.75 + checksums % 2**22 / 2**24)[:, None, None, None] * np.isfinite(
-            points[..., :1]
-        )
+            points = np.tile(pose, (len(images), 1, 1, 1))
+        scores = 0.9 * np.isfinite(points[..., :1])
         peaks = np.concatenate(
             [points * MODELS[head].scale / MODELS[head].output_stride, scores], -1
         )
@@ -99,20 +81,42 @@ class Gpu:
             "PartAffinityFieldsHead": affinity_fields(points),
         }
 
-    def run(self, head: str, batch: Any) -> dict[str, Any]:
-        cpu_start = time.thread_time()
-        with self.lock:
-            start = max(time.time(), self.free_at)
-            end = self.free_at = start + len(batch) * IMAGE_MS[head] / 1000
-        images = batch[:, 0] if batch.ndim == 5 else batch
-        numbers = [] if head == "centered_instance" else [number_of(image) for image in images]
-        answer = self.answer(head, images, numbers)
-        cpu_ms = 1000 * (time.thread_time() - cpu_start)
-        report = {"startMs": 1000 * start, "endMs": 1000 * end, "cpuMs": cpu_ms, "numbers": numbers}
+    def run(self, head: str, batch: Any) -> Any:
+        start_s = time.thread_time()
+        with torch._C.DisableTorchFunction():
+            images = batch[:, 0] if batch.ndim == 5 else batch
+            numbers = [] if head == "centered_instance" else [number_of(one) for one in images]
+            answer = strict_cuda.placed(self.answer(head, images, numbers))
+        now_s = time.thread_time()
+        self.device_s += now_s - start_s
+        report = {
+            "atMs": 1000 * time.time(),
+            "deviceMs": 1000 * self.device_s,
+            "drivingMs": 1000 * (now_s - self.reported_s - self.device_s),
+            "operations": self.operations,
+            "numbers": numbers,
+        }
         with socket.socket(type=socket.SOCK_DGRAM) as link:
             link.sendto(json.dumps(report).encode(), ("127.0.0.1", self.port))
-        time.sleep(max(0, end - time.time()))
+        self.operations, self.device_s, self.reported_s = 0, 0.0, time.thread_time()
         return answer
+
+    def count_operations(self) -> None:
+        plain = strict_cuda.StrictMode.__torch_function__
+
+        def counted(
+            mode: Any, function: Any, types: Any, args: Any = (), options: Any = None
+        ) -> Any:
+            start_s = time.thread_time()
+            result = plain(mode, function, types, args, options)
+            tensors = strict_cuda.tensors_in([args, result])
+            is_driving = threading.current_thread() is threading.main_thread()
+            if is_driving and any(map(strict_cuda.is_on_device, tensors)):
+                self.operations += getattr(function, "__name__", "") != "__get__"
+                self.device_s += time.thread_time() - start_s
+            return result
+
+        strict_cuda.StrictMode.__torch_function__ = counted
 
 
 def install() -> None:
@@ -120,6 +124,7 @@ def install() -> None:
     from sleap_nn.inference.layers.backends.torch_backend import TorchBackend
 
     gpu = Gpu()
+    gpu.count_operations()
     TorchBackend.__call__ = lambda backend, batch: gpu.run(backend.model.model_type, batch)
     centroid.find_local_peaks = bottomup.find_local_peaks = local_peaks
     centered_instance.find_global_peaks = single_instance.find_global_peaks = global_peaks

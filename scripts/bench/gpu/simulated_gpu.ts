@@ -1,11 +1,12 @@
 /** Gives a lab's sleap-nn the GPU of `simulated_gpu.py`, and measures how a command uses it. */
 
-import { equal, ok } from "node:assert/strict";
+import { equal } from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
+import { join } from "node:path";
 import { z } from "zod";
+import { installStrictDevice } from "../../../tests/sleap/cuda/strict_device.ts";
 import { rounded } from "../../../tests/support/statistics.ts";
-import { layerSleapNn } from "../../../tests/suites/system/harness/generated_poses.ts";
 import type { SleapNnLab } from "../../../tests/suites/system/harness/sleap_nn_lab.ts";
 import { DescendantMeter } from "../lab/descendant_meter.ts";
 import HOOK from "./gpu_hook.py" with { type: "text" };
@@ -16,10 +17,12 @@ import GPU from "./simulated_gpu.py" with { type: "text" };
 const CLIP_FRAMES = 500;
 
 const batchSchema = z.object({
-  startMs: z.number(),
-  endMs: z.number(),
-  /** What the simulation itself has cost. */
-  cpuMs: z.number(),
+  atMs: z.number(),
+  /** Since the batch before: the CPU time that the device has cost, and the rest of its thread's. */
+  deviceMs: z.number(),
+  drivingMs: z.number(),
+  /** The calls of PyTorch that have used the device meanwhile. */
+  operations: z.int(),
   /** The frames' numbers in the clip. A batch of crops has none. */
   numbers: z.array(z.int()),
 });
@@ -39,57 +42,57 @@ export class SimulatedGpu implements Disposable {
   readonly #socket = createSocket("udp4");
   readonly #reports: string[] = [];
 
-  /** Call it before the lab starts a worker. */
-  async install(lab: SleapNnLab): Promise<void> {
+  /** Call it before the lab starts a worker. Returns the folder of its `nvidia-smi`. */
+  async install(lab: SleapNnLab): Promise<string> {
     this.#socket.on("message", (report) => this.#reports.push(report.toString()));
     await once(this.#socket.bind(0, "127.0.0.1"), "listening");
-    lab.sleapNn = await layerSleapNn(lab.path("simulated"), lab.python, {
+    const bin = await installStrictDevice(lab.path("simulated"), lab.python, {
       "gpu_hook.pth": "import gpu_hook",
       "gpu_hook.py": HOOK,
       "gpu_scene.py": SCENE,
       "simulated_gpu.py": GPU,
       "gpu_port": String(this.#socket.address().port),
     });
+    lab.sleapNn = join(bin, "sleap-nn");
+    return bin;
   }
 
-  /** @throws {AssertionError} Unless the GPU gets each frame once, and one batch at a time. */
+  /** @throws {AssertionError} Unless the GPU gets each frame once. */
   async measure(
     command: () => Promise<unknown>,
     { videos, frames, ignored = [] }: Workload,
-  ): Promise<Record<string, number> & Record<"frames_per_s" | "steady_frames_per_s", number>> {
+  ): Promise<Record<string, number>> {
     using meter = new DescendantMeter(ignored);
     const startMs = Date.now();
+    const startCpuMs = once(this.#socket, "message").then(() => meter.read().cpuMs);
     await command();
     const endMs = Date.now();
     const { cpuMs, largestMb } = meter.read();
-    const batches = this.#reports.splice(0).map((text) => batchSchema.parse(JSON.parse(text)))
-      .sort((a, b) => a.startMs - b.startMs);
+    const batches = this.#reports.splice(0).map((text) => batchSchema.parse(JSON.parse(text)));
     checkFrames(batches, { videos, frames });
-    const firstMs = batches[0]?.startMs ?? startMs;
-    let lastMs = firstMs;
+    const sums = { deviceMs: 0, drivingMs: 0, operations: 0, betweenMs: 0 };
     let done = 0;
-    let busyMs = 0;
-    let betweenMs = 0;
-    let simulationMs = 0;
-    for (const batch of batches) {
-      ok(batch.startMs >= lastMs, "Two processes have used the simulated GPU at the same time");
-      if (batch.numbers.length > 0 && done % frames === 0) betweenMs += batch.startMs - lastMs;
+    for (const [index, batch] of batches.entries()) {
+      const beginsVideo = batch.numbers.length > 0 && done % frames === 0;
       done += batch.numbers.length;
-      busyMs += batch.endMs - batch.startMs;
-      simulationMs += batch.cpuMs;
-      lastMs = batch.endMs;
+      if (index === 0) continue;
+      sums.deviceMs += batch.deviceMs;
+      if (beginsVideo) {
+        sums.betweenMs += batch.atMs - (batches[index - 1]?.atMs ?? NaN);
+      } else {
+        sums.drivingMs += batch.drivingMs;
+        sums.operations += batch.operations;
+      }
     }
     return {
       ms: endMs - startMs,
-      frames_per_s: rounded(1_000 * done / (endMs - startMs)),
-      steady_frames_per_s: rounded(1_000 * done / (lastMs - firstMs - betweenMs)),
-      gpu_busy_percent: rounded(100 * busyMs / (endMs - startMs)),
-      first_to_last_batch_percent: rounded(100 * busyMs / (lastMs - firstMs)),
-      idle_start_ms: Math.round(firstMs - startMs),
-      ...videos > 1 && { idle_between_ms: Math.round(betweenMs / (videos - 1)) },
-      idle_end_ms: Math.round(endMs - lastMs),
-      cpu_per_frame_ms: rounded((cpuMs - simulationMs) / done),
-      simulation_per_frame_ms: rounded(simulationMs / done),
+      idle_start_ms: Math.round((batches[0]?.atMs ?? NaN) - startMs),
+      ...videos > 1 && { idle_between_ms: Math.round(sums.betweenMs / (videos - 1)) },
+      idle_end_ms: Math.round(endMs - (batches.at(-1)?.atMs ?? NaN)),
+      cpu_per_frame_ms: rounded((cpuMs - await startCpuMs - sums.deviceMs) / done),
+      driving_per_frame_ms: rounded(sums.drivingMs / done),
+      operations_per_frame: rounded(sums.operations / done),
+      device_per_frame_ms: rounded(sums.deviceMs / done),
       largest_process_mb: Math.round(largestMb),
     };
   }

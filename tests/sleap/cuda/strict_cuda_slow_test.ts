@@ -12,17 +12,18 @@ import { fullSizeTest } from "../../support/test_size.ts";
 import { installStrictDevice } from "./strict_device.ts";
 
 const COMPARISON = join(import.meta.dirname ?? ".", "compared_on_cuda.py");
+const FAST = { batch_size: 64, memory_format: "channels_last", precision: "fp32" };
 const options = { ignore: lacks("sleap-nn", "sleap-io", "bwrap", "user namespaces") };
 
 Deno.env.set("OMP_NUM_THREADS", "1");
 
 Deno.test(
-  "strict CUDA: the shortcuts change no bit, with each type of model",
+  "strict CUDA: the shortcuts change only the rounding, whatever the cores, shards and interruptions",
   options,
   () =>
     withFolder(async (folder) => {
       const python = join(await installStrictDevice(join(folder, "strict")), "python");
-      const { planted, ...found } = JSON.parse(
+      const { planted, moves, ...found } = JSON.parse(
         await pythonOutput(python, "-B", COMPARISON, folder),
       );
       const same = { differences: [], is_fed: true, is_streamed: false, notices: [] };
@@ -37,8 +38,23 @@ Deno.test(
         tracked: same,
         streamed: { ...same, is_streamed: true },
         threads: ["MainThread"],
+        independent: {
+          "3 cores": [],
+          "16 cores": [],
+          "doubted seek": [],
+          interrupted: [],
+          shards: [],
+        },
+        networks: {
+          default: FAST,
+          shards: FAST,
+          "little memory": { ...FAST, batch_size: 32, frames: 700 },
+          chosen: { ...FAST, batch_size: 5, precision: "fp16" },
+          "no shortcut": { ...FAST, batch_size: 4, memory_format: "contiguous" },
+        },
       });
-      match(planted.notices.join(), /fast_feeding: .*can't convert cuda:0/);
+      deepEqual(Object.entries(moves).filter(([, pixels]) => !(Number(pixels) < 0.01)), []);
+      match(planted.notices.join(), /fast_grouping: .*can't convert cuda:0/);
     }),
 );
 
@@ -47,7 +63,11 @@ fullSizeTest({ name: "strict CUDA: a worker in its sandbox", ...options }, async
   const bin = await installStrictDevice(room.path("strict"));
   const worker = room.lab.start(
     ["worker", "--json", "--drain-timeout=0", "--sleap-nn", join(bin, "sleap-nn")],
-    { PATH: `${bin}:${Deno.env.get("PATH")}`, CUDA_STRICT_BATCH_MAX: "50" },
+    {
+      PATH: `${bin}:${Deno.env.get("PATH")}`,
+      CUDA_STRICT_BATCH_MAX: "50",
+      CUDA_STRICT_GENERATION: "7",
+    },
   );
   const videos = await room.videos(3, 70);
   await room.trainDirectly("single_instance", room.path(), { epochs: 1, steps: 20 });

@@ -7,8 +7,13 @@ import DEVICE from "./strict_cuda.py" with { type: "text" };
 import HOOK from "./strict_hook.py" with { type: "text" };
 
 /** Returns the folder with the new environment's `python`, `sleap-nn` and `nvidia-smi`. */
-export async function installStrictDevice(venv: string): Promise<string> {
-  const sleapNn = await layerSleapNn(venv, Deno.env.get("SLEAP_PYTHON") ?? "", {
+export async function installStrictDevice(
+  venv: string,
+  base = Deno.env.get("SLEAP_PYTHON") ?? "",
+  otherFiles: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  const sleapNn = await layerSleapNn(venv, base, {
+    ...otherFiles,
     "strict_hook.pth": "import strict_hook",
     "strict_hook.py": HOOK,
     "strict_cuda.py": DEVICE,
@@ -17,4 +22,4 @@ export async function installStrictDevice(venv: string): Promise<string> {
   return dirname(sleapNn);
 }
 
-if (import.meta.main) await Promise.all(Deno.args.map(installStrictDevice));
+if (import.meta.main) await Promise.all(Deno.args.map((venv) => installStrictDevice(venv)));

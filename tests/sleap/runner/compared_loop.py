@@ -38,7 +38,7 @@ def against_sleap_nn(heads, path, *options):
     args = arguments(heads, 1, 1.0, path, *options)
     expected, _ = predict(args, run=run_sleap_nn)
     assert any(x.instances or x.bboxes or x.masks or x.centroids for x in sio.load_slp("out.slp"))
-    return differences(expected, predict(args, off="fast_feeding")[0])
+    return differences(expected, predict(args)[0])
 
 
 def retracked(path, *options):

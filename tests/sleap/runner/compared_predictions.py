@@ -137,7 +137,7 @@ def contents(path):
         file.visititems(add)
         found["format"] = file["metadata"].attrs["format_id"]
     saved = sio.load_slp(path)
-    ignored = re.compile(r"timestamp|seconds|^source_file|^filename|^shards|^input_provenance")
+    ignored = re.compile(r"timestamp|seconds|^(source_file|filename|shards|input_prov|network)")
     provenance = {name: x for name, x in saved.provenance.items() if not ignored.search(name)}
     return {**found, **provenance, "skeletons": repr(saved.skeletons)}
 
@@ -149,7 +149,7 @@ def predict(args, off="", fails_after=None, run=run_loop, **fields):
         if len(inputs) == fails_after:
             raise torch.OutOfMemoryError("CUDA out of memory")
         digest = hashlib.sha256(batch.cpu().numpy().tobytes()).hexdigest()
-        inputs.append((batch.shape, batch.stride(), batch.dtype, digest, threading.get_ident()))
+        inputs.append((batch.shape, batch.dtype, digest, threading.get_ident()))
         return plain_call(backend, batch)
 
     os.environ.update(SLEAP_RTC_SHORTCUTS_OFF=off)
@@ -176,22 +176,23 @@ def compare(*case):
     expected, _ = predict(arguments(*case), run=run_sleap_nn)
     assert expected["instances"] != "[]", case
     found, log = predict(arguments(*case))
+    # Several decoders give their batches in any order.
+    expected["inputs"].sort()
+    found["inputs"].sort()
     return {
         "differences": differences(expected, found),
-        "is_fed": "Preparing frames ahead" in log,
+        "is_fed": "Preparing frames on the GPU" in log,
         "is_streamed": "the frames in blocks" in log,
         "notices": [line for line in log.splitlines() if line.startswith("[shortcut_off]")],
     }
 
 
-def planted(module, name, spoil, heads, *options, black=0):
-    # After a black start, colour would be a new shape of frames, which is checked for that reason.
-    channels = 1 if black else 3
+def planted(module, name, spoil, heads, *options):
     plain = getattr(module, name)
     with mock.patch.object(
         module, name, functools.wraps(plain)(lambda *a, **k: spoil(plain(*a, **k), *a))
     ):
-        return compare(heads, channels, 0.5, video(channels, black=black), *options)
+        return compare(heads, 3, 1.0, video(3), *options)
 
 
 def start_in(folder):

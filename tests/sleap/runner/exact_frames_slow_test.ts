@@ -2,7 +2,7 @@
  * Tests that a frame number means the same frame in every container, wherever a prediction starts.
  */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
 import { isNotice } from "../../../lib/sleap/runner/stage_title.ts";
@@ -103,6 +103,7 @@ const findingsSchema = z.object({
   usable: z.array(z.boolean()),
   failing_disk: z.string(),
   unread: z.record(z.string(), z.unknown()),
+  parallel: z.object({ differing: z.array(z.string()), used: z.int(), given_up: z.int() }),
   predictions: z.array(
     z.object({
       frames: z.array(z.int()),
@@ -126,9 +127,12 @@ Deno.test(
         folder,
         ...lines,
       );
-      const { misread, decoded, usable, unread, failing_disk, predictions } = findingsSchema.parse(
-        JSON.parse(output),
-      );
+      const findings = findingsSchema.parse(JSON.parse(output));
+      const { misread, decoded, usable, unread, failing_disk, predictions, parallel } = findings;
+      await test.step("several decoders give the same frames, pictures and warnings", () => {
+        deepEqual(parallel.differing, []);
+        ok(parallel.given_up > 0 && parallel.used > parallel.given_up, JSON.stringify(parallel));
+      });
       await test.step("every frame is found after jumps in both directions", () => {
         deepEqual(Object.entries(misread).filter(([, frames]) => frames.length > 0), []);
       });

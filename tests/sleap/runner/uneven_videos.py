@@ -33,9 +33,11 @@ from sleap_rtc_worker.fixes.video_decoders import Complaints, OpenCvDecoder, dec
 from sleap_rtc_worker.fixes.video_packets import list_packets
 from sleap_rtc_worker.prediction import settings
 from sleap_rtc_worker.programs import measure_quality
+from sleap_rtc_worker.shortcuts import parallel_reading
 from sleap_rtc_worker.stage.job_warnings import WARNINGS_NAME
 
 LENGTH = 120
+LOG = io.StringIO()
 B_FRAMES = {"g": "25", "bf": "2"}
 AV1 = {"g": "25", "preset": "7", "svtav1-params": "lp=1"}
 # The codec, its options, and what is unusual.
@@ -263,8 +265,8 @@ class NumberLayer:
         return Outputs(pred_keypoints=numbers.reshape(-1, 1, 1, 1).repeat(1, 1, 1, 2))
 
 
-def load_number_model(**_options):
-    return Predictor(NumberLayer(), sio.Skeleton(["number"]), device="cpu")
+def number_model(device):
+    return lambda **_options: Predictor(NumberLayer(), sio.Skeleton(["number"]), device=device)
 
 
 def suggest(path, frames):
@@ -277,7 +279,7 @@ def suggest(path, frames):
     return "suggested.slp"
 
 
-def predict(line):
+def predict(line, device="cpu"):
     """Returns the frames that the worker's loop predicts, the numbers on them, and the notes."""
     Path("out.slp").unlink(missing_ok=True)
     with contextlib.redirect_stderr(io.StringIO()) as notes, contextlib.ExitStack() as stack:
@@ -285,8 +287,8 @@ def predict(line):
             stack.enter_context(mock.patch.object(Complaints, "take", return_value=False))
             for module in exact_frames, damaged_seeks:
                 stack.enter_context(mock.patch.object(module, "HEARS_COMPLAINTS", False))
-        stack.enter_context(contextlib.redirect_stdout(io.StringIO()))
-        stack.enter_context(mock.patch.object(Predictor, "from_model_paths", load_number_model))
+        stack.enter_context(contextlib.redirect_stdout(LOG))
+        stack.enter_context(mock.patch.object(Predictor, "from_model_paths", number_model(device)))
         stack.enter_context(mock.patch.object(settings, "redirect_logs_to_stderr"))
         path, *options = line.split()
         if "--only_suggested_frames" in options:
@@ -312,6 +314,17 @@ def predict(line):
     }
 
 
+def with_several_decoders(predicted):
+    """A network that is not on the CPU leaves the cores to decoders."""
+    with mock.patch.object(parallel_reading, "STRETCH_FRAMES_MIN", 8):
+        differing = [line for line in LINES if predict(line, "mps") != predicted[line]]
+    return {
+        "differing": differing,
+        "used": LOG.getvalue().count("Reading the video with"),
+        "given_up": LOG.getvalue().count("Reading with one decoder"),
+    }
+
+
 os.chdir(sys.argv[1])
 logger.remove()
 LINES = sys.argv[2:]
@@ -334,6 +347,7 @@ decoded = count_decoded("two_keys.mp4", [20, 45, 70, 115])
 sio.Labels(videos=[sio.load_video("dropped.mp4")]).save("labels.slp")
 sio.Labels(videos=[sio.load_video("reference.mp4")]).save("damaged.slp")
 sio.Labels(videos=[sio.load_video("open.mp4")]).save("open.slp")
+predicted = {line: predict(line) for line in LINES}
 misread = {name: misread_after_jumps(name) for name in VIDEOS}
 print(
     json.dumps(
@@ -343,7 +357,8 @@ print(
             "usable": [usable_without(share, count) for share in (0.05, 0.3) for count in (1, 3)],
             "failing_disk": flags_on_failing_disk("cut.mp4"),
             "unread": {name: count_unread(name) for name in MEASURED},
-            "predictions": [predict(line) for line in LINES],
+            "predictions": [predicted[line] for line in LINES],
+            "parallel": with_several_decoders(predicted),
         }
     )
 )

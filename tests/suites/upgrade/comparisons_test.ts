@@ -13,10 +13,10 @@ Deno.test("upgrade: each shortcut is forced on for the release of its own packag
 });
 
 Deno.test("upgrade: a failed shortcut is off when the kept model is compared", () => {
-  const failed = ["tests/sleap/runner/fast_feeding_slow_test.ts"];
+  const failed = ["tests/sleap/runner/prediction_shortcuts_slow_test.ts"];
   const forced = JSON.parse(forcedInventory(versions, failed));
   equal(COMPARISONS.at(-1), forced.kept_model.test);
-  equal(forced.fast_feeding.versions.includes("9.0.0"), false);
+  equal(forced.fast_grouping.versions.includes("9.0.0"), false);
   equal(forced.kept_model.versions.includes("9.0.0"), true);
 });
 

@@ -16,5 +16,3 @@ def run_order(order: Any, options: tuple[str, ...]) -> None:
 job = types.ModuleType("sleap_rtc_worker.prediction.job")
 vars(job).update(run_order=run_order)
 sys.modules[job.__name__] = job
-# A warm process imports this part of the loop in advance.
-sys.modules["sleap_rtc_worker.shortcuts.fast_feeding"] = types.ModuleType("fast_feeding")

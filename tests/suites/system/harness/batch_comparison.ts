@@ -38,7 +38,10 @@ export interface BatchComparison {
 }
 
 /** Waits until `worker` has had `count` standbys ready. */
-export async function awaitStandby({ program }: LabWorker, count: number): Promise<void> {
+export async function awaitStandby(
+  { program }: Pick<LabWorker, "program">,
+  count: number,
+): Promise<void> {
   const ready = () => program.text.stderr.match(/"standby_ready"/g)?.[count - 1];
   await eventually(`standby ${count}`, ready, HANG_MS);
 }

@@ -4,6 +4,7 @@ import { deepEqual, match, ok } from "node:assert/strict";
 import { basename, join } from "node:path";
 import type { Shortcut } from "../../../../lib/sleap/runner/shortcut.ts";
 import { lacks } from "../../../requirements.ts";
+import { installStrictDevice } from "../../../sleap/cuda/strict_device.ts";
 import { IS_FULL, sized } from "../../../support/test_size.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
 import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
@@ -19,7 +20,7 @@ const PLACES = {
   // Any earlier, and the fork would not yet have the task's streams for its error.
   warm_fork: ["warm.warm_fork", "set_variables"],
   kept_model: ["shortcuts.kept_model", "keep_model"],
-  fast_feeding: ["shortcuts.fast_feeding", "Pipeline._prepare"],
+  fast_feeding: ["shortcuts.fast_feeding", "upload"],
   streamed_saving: ["prediction.frame_tables", "FrameTables.add"],
   parallel_tracking: ["prediction.trackers", "FrameTracker.track"],
 } satisfies Partial<Record<Shortcut, [string, string]>>;
@@ -30,7 +31,7 @@ const ON_REUSE = "for network in (model.predictor.layer.backend.model for _, mod
 const WRONG_FRAME: Fault = [
   "fast_feeding",
   "a neighbouring frame",
-  "args[1].images[-1] = args[1].images[-2]",
+  "args[0].images[-1] = args[0].images[-2]",
   DIFFERS,
 ];
 const FAULTS: readonly Fault[] = [
@@ -62,10 +63,21 @@ def faulty(*args, sound=${PLACES[shortcut][1]}, **options):
     return sound(*args, **options)
 ${PLACES[shortcut][1]} = faulty`,
   ]);
+  return afterImports(Object.fromEntries(sources));
+}
+
+/** Methods of a later sleap-io that no longer call those which we patch, and what the self-test says. */
+const BYPASSES: [source: string, reason: string][] = [
+  ["MediaVideo.get_frame = MediaVideo._read_frame", "the wrong frames"],
+  ["MediaVideo.get_frame = VideoBackend.get_frame", "loses the colour"],
+];
+
+/** Returns a `sitecustomize` that runs code in modules once they are imported. */
+function afterImports(sources: Readonly<Record<string, string>>): string {
   return `from importlib.machinery import SourceFileLoader
 def load(loader, module, plain=SourceFileLoader.exec_module):
     plain(loader, module)
-    exec(${JSON.stringify(Object.fromEntries(sources))}.get(module.__name__, ""), vars(module))
+    exec(${JSON.stringify(sources)}.get(module.__name__, ""), vars(module))
 SourceFileLoader.exec_module = load`;
 }
 
@@ -85,6 +97,8 @@ Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's 
     room.trainDirectly("single_instance", room.path(), { epochs: 1, steps: 20 }),
   ]);
   const model = room.path("single_instance");
+  // Some shortcuts need a GPU. One without TF32 leaves the results bit for bit the same.
+  const bin = await installStrictDevice(room.path("strict"));
   const resultOf = (video: string, folder: string) =>
     join(folder, `${basename(video, ".mp4")}.predictions.slp`);
   const read = (folder: string) => room.predictions(...videos.map((one) => resultOf(one, folder)));
@@ -106,8 +120,15 @@ Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's 
     const site = await Deno.makeTempDir({ dir: room.path() });
     await Deno.writeTextFile(join(site, "sitecustomize.py"), siteCustomize(faults));
     const worker = room.lab.start(
-      ["worker", "--json", "--gpu-memory=0", "--drain-timeout=0", "--sleap-nn", room.sleapNn],
-      { PYTHONPATH: site, OMP_NUM_THREADS: "1", SLEAP_RTC_STANDBY: "on", ...variables },
+      ["worker", "--json", "--drain-timeout=0", "--sleap-nn", join(bin, "sleap-nn")],
+      {
+        PATH: `${bin}:${Deno.env.get("PATH")}`,
+        PYTHONPATH: site,
+        OMP_NUM_THREADS: "1",
+        SLEAP_RTC_STANDBY: "on",
+        CUDA_STRICT_GENERATION: "7",
+        ...variables,
+      },
     );
     try {
       await worker.line(({ event }) => event === "ready", "its ready line", LONG_HANG_MS);
@@ -136,6 +157,23 @@ Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's 
       for (const report of reports) match(report, reason);
     });
   }
+  await test.step("a fix that sleap-io bypasses fails the self-test", async () => {
+    for (const [source, reason] of sized(BYPASSES.slice(0, 1), BYPASSES)) {
+      const site = await Deno.makeTempDir({ dir: room.path() });
+      const bypass = afterImports({ "sleap_io.io.video_reading": source });
+      await Deno.writeTextFile(join(site, "sitecustomize.py"), bypass);
+      const worker = room.lab.start(
+        ["worker", "--json", "--gpu-memory=0", "--sandbox=off", "--sleap-nn", room.sleapNn],
+        { PYTHONPATH: site },
+      );
+      try {
+        await worker.line(({ event }) => event === "ready", "its ready line", LONG_HANG_MS);
+        match(worker.text.stderr, new RegExp(`${reason}.*rejects jobs that need it`));
+      } finally {
+        await worker.end();
+      }
+    }
+  });
   if (!IS_FULL) return;
   await test.step("the setting turns all off", async () => {
     const crashes = FAULTS.filter(([, , , reason]) => reason === CRASHES);

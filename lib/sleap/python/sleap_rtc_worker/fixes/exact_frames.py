@@ -68,6 +68,19 @@ class ExactVideo:
         decodable = len(packets.times) - len(packets.hidden) - DELAYED_MAX
         return self.stop >= decodable and not packets.structure.is_cut and packets.reach_end()
 
+    @property
+    def sound_cursor(self) -> "FrameCursor | None":
+        """Its cursor, if a picture's time gives its number and nothing so far suggests damage."""
+        packets = self.packets
+        is_doubted = (
+            self._has_troubled_start
+            or self.lost
+            or packets.damaged
+            or packets.by_index
+            or packets.structure.break_at is not None
+        )
+        return self._cursor if self._cursor.is_timed and not is_doubted else None
+
     def limit(self, stop: int) -> None:
         """Sets `stop`, or the end of the video if that comes first."""
         self.wanted_stop, cursor = stop, self._cursor

@@ -1,6 +1,7 @@
 """Moves a decoder to the Nth picture of a video: by the times of its packets, or else by counting."""
 
 import bisect
+import copy
 from typing import Any
 
 from .video_packets import Packets
@@ -23,13 +24,25 @@ class FrameCursor:
         # Whether a picture's time gives its number. Otherwise the pictures are counted.
         self.is_timed = False
         self._opened: Any = None
+        self._threads = 0
         # The decoder holds the frame before `position`, which has this time.
         self.position, self.time = 0, 0.0
 
     @property
     def decoder(self) -> Any:
-        self._opened = self._opened or self.kind(self.packets.path, self.packets.by_index)
+        packets = self.packets
+        self._opened = self._opened or self.kind(packets.path, packets.by_index, self._threads)
         return self._opened
+
+    def twin(self, threads: int) -> "FrameCursor":
+        """Returns a cursor at the start of the same video, with a decoder of its own."""
+        twin = copy.copy(self)
+        twin._threads = threads
+        twin.rewind()
+        return twin
+
+    def key_frames(self) -> list[int]:
+        return [frame for frame in map(self.number_at, self._key_times) if frame is not None]
 
     def find_times(self, decoded: list[float], has_troubled_start: bool) -> None:
         """Takes the packets' times as those of the frames, if the first frames confirm that."""

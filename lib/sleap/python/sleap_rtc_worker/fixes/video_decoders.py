@@ -7,6 +7,7 @@ import math
 import os
 import struct
 import sys
+import threading
 from collections.abc import Iterator
 from typing import Any
 
@@ -62,6 +63,7 @@ class Complaints:
     """Tells one reader of the errors that FFmpeg logs for any. Some are harmless."""
 
     total = 0
+    _counting = threading.Lock()
 
     def __init__(self) -> None:
         self._taken = self._count()
@@ -73,11 +75,12 @@ class Complaints:
 
     @classmethod
     def _count(cls) -> int:
-        line = last_c_error_line()
-        if (at := line.raw.find(b" @ 0x")) >= 0:
-            cls.total += 1
-            line[at + 1] = b"-"
-        return cls.total
+        with cls._counting:
+            line = last_c_error_line()
+            if (at := line.raw.find(b" @ 0x")) >= 0:
+                line[at + 1] = b"-"
+                cls.total += 1
+            return cls.total
 
 
 @contextlib.contextmanager
@@ -129,16 +132,20 @@ def decodes_to_corner(jpeg: bytes, width: int, height: int) -> bool:
 
 
 class OpenCvDecoder:
-    """Times are in milliseconds since the start of the stream, here and in `PyAvDecoder`."""
+    """Times are in milliseconds since the start of the stream, here and in `PyAvDecoder`.
 
-    def __init__(self, path: str, by_index: bool = False) -> None:
+    With 0 `threads`, FFmpeg starts one for each core.
+    """
+
+    def __init__(self, path: str, by_index: bool = False, threads: int = 0) -> None:
         import cv2
 
         self._cv2, self._path, self._complaints = cv2, path, Complaints()
         self._has_failed = False
         if by_index:
             os.environ[OPENCV_OPTIONS] = f"fflags;{format_flags(by_index)}"
-        self._capture = cv2.VideoCapture(path)
+        options = [cv2.CAP_PROP_N_THREADS, threads] if threads else []
+        self._capture = cv2.VideoCapture(path, cv2.CAP_ANY, options)
         if by_index:
             del os.environ[OPENCV_OPTIONS]
 
@@ -187,13 +194,13 @@ class OpenCvDecoder:
 class PyAvDecoder:
     """Decodes what OpenCV cannot, such as AV1."""
 
-    def __init__(self, path: str, by_index: bool = False) -> None:
+    def __init__(self, path: str, by_index: bool = False, threads: int = 0) -> None:
         import av
 
         self._av = av
         self._container = av.open(path, container_options={"fflags": format_flags(by_index)})
         self._stream = self._container.streams.video[0]
-        self._stream.thread_type = "AUTO"
+        self._stream.thread_type, self._stream.thread_count = "AUTO", threads
         self._tick, self._origin = (
             float(self._stream.time_base * 1000),
             self._stream.start_time or 0,

@@ -13,10 +13,12 @@ from multiprocessing.connection import Connection
 from typing import Any
 
 import numpy as np
+import sleap_io as sio
 from sleap_nn.inference.provenance import build_inference_provenance
 
 from ..fixes.exact_frames import note_on_frames
 from ..hooks.trial_network import prepare_trial
+from ..hooks.trial_video import require_fixed_reads
 from ..poses.arrays import Mask
 from ..shortcuts.pose_layers import has_only_poses
 from ..stage.gpu_unneeded import give_up_gpu
@@ -27,9 +29,10 @@ from .damage_report import report_damage
 from .follower import Beginning
 from .merge import Merge
 from .model import Model, load_model
-from .network import record_batches, run_network
+from .network import NetworkRun
 from .pictures import CountedPictures, ShownPictures
 from .record_format import records_at, split_keys
+from .recording import record_batches
 from .records import Records
 from .result import Ending, Poses, write_result
 from .settings import Settings
@@ -53,6 +56,7 @@ class Prediction:
         if counted := self._source.counted:
             counted.video.lost.update(self._merge.lost)
         self._surveys = [survey for one in self._merge.shards if (survey := one.get("survey"))]
+        self._network_facts: dict[str, Any] = {}
 
     @functools.cached_property
     def _model(self) -> Model:
@@ -126,9 +130,11 @@ class Prediction:
             reader = CountedPictures(source, source.counted)
             self._surveys += [reader.surveyor.survey] if reader.surveyor else []
         missing = np.flatnonzero(self._missing(records))
-        outputs = run_network(settings, self._model, source, reader, missing)
+        run = NetworkRun(settings, self._model, source, reader)
         parts = self._shard.sizes if self._shard else None
-        return record_batches(settings, outputs, records, checkpoints, parts)
+        is_through = record_batches(settings, run.outputs(missing), records, checkpoints, parts)
+        self._network_facts = run.describe()
+        return is_through
 
     def _provenance(self, start: datetime) -> dict[str, Any]:
         own = build_inference_provenance(
@@ -138,7 +144,7 @@ class Prediction:
             end_time=datetime.now().astimezone(),
             include_system_info=False,
         )
-        return {**self._model.provenance, **self._merge.describe(), **own}
+        return self._merge.describe(self._model.provenance | self._network_facts) | own
 
     def _report_video(self) -> None:
         if (counted := self._source.counted) is None:
@@ -172,6 +178,9 @@ class Prediction:
 
 def predict(settings: Settings, follower: Connection | None) -> None:
     """With a `follower`, that process saves the result, unless it is sent nothing."""
-    prepare_trial()
+    is_trial = prepare_trial()
     settings.keep_colour()
-    Prediction(settings).run(follower)
+    prediction = Prediction(settings)
+    if is_trial:
+        require_fixed_reads(sio.Video(settings.order.source))
+    prediction.run(follower)

@@ -16,7 +16,9 @@ from ..stage.stage_order import PredictionOrder
 from .shard import DESCRIPTION_NAME, Description
 
 # What may differ between shards, and is listed for each.
-OWN_ENTRIES = ("device", "inference_runtime_seconds")
+OWN_ENTRIES = ("device", "network", "inference_runtime_seconds")
+# These name the batch size.
+NETWORK_ENTRIES = ("inference_config", "network")
 
 
 def doubt_about(one: Description, other: Description) -> str | None:
@@ -27,7 +29,9 @@ def doubt_about(one: Description, other: Description) -> str | None:
         return None
     if not one["next"] or not other["first"]:
         return f"frame {other['start']}, where two shards join, does not decode"
-    if (one["stop"], one["next"]) != (other["start"], other["first"]):
+    if one["stop"] != other["start"]:
+        return "two workers divide the video differently"
+    if one["next"] != other["first"]:
         return f"two workers decode frame {other['start']} differently"
     return None
 
@@ -72,11 +76,11 @@ class Merge:
             if note not in own:
                 note_on_frames(note)
 
-    def describe(self) -> dict[str, Any]:
-        """Returns the provenance that all shards have in common, and a list of what differs."""
+    def describe(self, own: dict[str, Any]) -> dict[str, Any]:
+        """Adds the provenance that all shards have in common, and a list of what differs."""
         records = [shard.get("provenance", {}) for shard in self.shards]
         if not records:
-            return {}
+            return own
         for device in sorted({record["device"] for record in records if "device" in record}):
             print("Shards were predicted on", device, flush=True)
         common = {k: v for k, v in records[0].items() if all(x.get(k) == v for x in records)}
@@ -85,4 +89,6 @@ class Merge:
             | {key: record[key] for key in OWN_ENTRIES if key in record}
             for shard, record in zip(self.shards, records)
         ]
-        return {**common, "shards": listed}
+        if len({str(record.get("network")) for record in records}) > 1:
+            own = {key: value for key, value in own.items() if key not in NETWORK_ENTRIES}
+        return {**own, **common, "shards": listed}

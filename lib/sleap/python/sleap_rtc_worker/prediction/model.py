@@ -17,7 +17,9 @@ from ..shortcuts.kept_model import keep_model
 from ..stage.gpu_unneeded import give_up_gpu
 from ..stage.program_state import PROCESS
 from ..stage.required_gpus import require_gpus
+from .batch_size import BATCH_SIZE_MAX
 from .settings import Settings
+from .tuning import tune_network
 
 # sleap-nn applies these to each call, and not to the loaded model.
 REFINEMENT = ("integral_refinement", "integral_patch_size")
@@ -62,6 +64,9 @@ class Model:
                 keypoint_threshold=threshold,
                 centroid_threshold=settings["centroid_peak_threshold"] or threshold,
             )
+        self.network = tune_network(self.predictor, settings.order.precision)
+        # The largest batch that is not known to exceed the GPU's memory.
+        self.batch_size_max = BATCH_SIZE_MAX
         # With no frames, sleap-nn still checks that the tracker suits the model, and describes both.
         with without_log():
             tracking = attrs.evolve(self.predictor, tracker_config=settings.tracker)
@@ -75,7 +80,8 @@ def load_model(settings: Settings, will_predict: bool) -> Model:
     if will_predict or PROCESS.is_reused or is_exported(settings.order.models):
         require_gpus()
         device = cli._resolve_device(settings["device"])
-        return keep_model(settings.order, settings.values, lambda: Model(settings, device))
+        options = {**settings.values, "precision": settings.order.precision}
+        return keep_model(settings.order, options, lambda: Model(settings, device))
     if settings.order.releases_gpu:
         give_up_gpu()
     # The worker would read in the log that the job has ignored its GPU.

@@ -1,112 +1,113 @@
-"""The loop of a prediction: reads the frames that have no record yet, and records their poses."""
+"""Reads the frames that have no record yet, and has the network predict them."""
 
 from __future__ import annotations
 
 import contextlib
-import signal
-import time
+import functools
+import os
 from collections.abc import Generator, Iterator
-from pathlib import Path
 from typing import Any
 
-from ..shortcuts.pose_layers import is_pose_layer
+import numpy as np
+import torch
+
+from ..poses.arrays import Integers
+from ..shortcuts.fast_feeding import stack_pinned, upload
+from ..shortcuts.grouping_thread import can_group_aside, group_aside
+from ..shortcuts.parallel_reading import plan_reading
 from ..shortcuts.threaded_map import read_ahead
-from ..stage.progress import Progress
-from ..stage.stop_request import accept_stop
 from ..upstream.availability import is_on
-from .checkpoints import Checkpoints
+from .batch_size import BATCH_SIZE_MIN, common_multiple, fitting_size
 from .model import Model
-from .pictures import CountedPictures, ShownPictures, Stack, as_batch, group, stack_plainly
-from .record_format import pack_batch
-from .records import Records
+from .pictures import CountedPictures, ShownPictures, as_batch, group, stack_plainly
 from .settings import Settings
 from .source import Source
 
 # Each takes memory. Lower: the network waits whenever a frame is slow to decode.
 BATCHES_AHEAD = 4
-# Shorter predictions would only pay for the checks of `fast_feeding.py`.
-FED_BATCHES_MIN = 5
 
 
-class Terminated(BaseException):
-    """The machine is shutting down."""
+class NetworkRun:
+    def __init__(
+        self,
+        settings: Settings,
+        model: Model,
+        source: Source,
+        reader: CountedPictures | ShownPictures,
+    ) -> None:
+        self._model, self._reader, self._size = model, reader, settings["batch_size"]
+        self._cores = settings.order.cores or os.cpu_count() or 1
+        self._uploads = model.network is not None and model.network.prepares_frames
+        self._is_enlarged = False
+        stack = stack_plainly
+        if self._uploads and isinstance(reader, CountedPictures):
+            stack = stack_pinned
+            if "batch_size" not in settings.given:
+                card = torch.cuda.get_device_properties(model.predictor.device).total_memory
+                largest = common_multiple(settings.wanted, reader.video.claimed)
+                largest = min(largest, model.batch_size_max)
+                self._size = fitting_size(largest, reader.pixel_count, card)
+                self._is_enlarged = True
+        self._as_batch = functools.partial(as_batch, source, stack=stack)
+        # A network on the CPU needs the cores, and may round differently with fewer threads.
+        self._shares_cores = model.predictor.device != "cpu" and is_on("fast_feeding")
+        if self._shares_cores and "OMP_NUM_THREADS" not in os.environ:
+            torch.set_num_threads(1 if self._uploads else min(self._cores, torch.get_num_threads()))
 
+    def describe(self) -> dict[str, Any]:
+        """Returns the entries of the provenance that sleap-nn does not know."""
+        if (network := self._model.network) is None:
+            return {}
+        size = {"batch_size": self._size}
+        return {
+            "inference_config": self._model.provenance["inference_config"] | size,
+            "network": size
+            | {"memory_format": network.memory_format, "precision": network.precision},
+        }
 
-@contextlib.contextmanager
-def saving_at_end(checkpoints: Checkpoints) -> Iterator[None]:
-    """Tracking and exports may take long. Only a short prediction that succeeds saves nothing."""
+    def outputs(self, missing: Integers) -> Generator[Any]:
+        """Yields those of each batch in the order of the positions, and in the CPU's memory."""
+        if self._uploads:
+            print(f"Preparing frames on the GPU, in batches of {self._size}", flush=True)
+        while True:
+            last = -1
+            try:
+                with contextlib.closing(self._attempt(missing)) as attempt:
+                    for outputs in attempt:
+                        last = int(outputs.frame_indices[-1])
+                        yield outputs
+                return
+            except torch.OutOfMemoryError:
+                # The worker halves any other size, and warns that it has changed.
+                if not self._is_enlarged or self._size == BATCH_SIZE_MIN:
+                    raise
+            self._size = self._model.batch_size_max = self._size // 2
+            print(f"The GPU's memory holds only batches of {self._size}", flush=True)
+            missing = self._after(missing, last)
 
-    def terminate(_number: int, _frame: object) -> None:
-        signal.signal(signal.SIGTERM, signal.SIG_IGN)
-        raise Terminated
+    def _after(self, missing: Integers, frame: int) -> Integers:
+        assert isinstance(self._reader, CountedPictures)
+        return missing[self._reader.frames[missing] > frame]
 
-    usual = signal.signal(signal.SIGTERM, terminate)
-    try:
-        yield
-        if checkpoints.has_begun or accept_stop().is_made:
-            checkpoints.save()
-    except BaseException as end:
-        checkpoints.save()
-        if isinstance(end, Terminated):
-            signal.signal(signal.SIGTERM, signal.SIG_DFL)
-            signal.raise_signal(signal.SIGTERM)
-        raise
-    finally:
-        signal.signal(signal.SIGTERM, usual)
+    def _attempt(self, missing: Integers) -> Generator[Any]:
+        reader, size = self._reader, self._size
+        if self._shares_cores and isinstance(reader, CountedPictures):
+            if reading := plan_reading(reader, missing, size, self._cores):
+                yield from reading.in_order(self._predict(reading.batches(self._as_batch)))
+                missing = missing[np.searchsorted(missing, reading.position) :]
+        batches = map(self._as_batch, group(reader, missing, size))
+        yield from self._predict(read_ahead(batches, BATCHES_AHEAD))
 
-
-def run_network(
-    settings: Settings,
-    model: Model,
-    source: Source,
-    reader: CountedPictures | ShownPictures,
-    missing: Any,
-) -> Generator[Any]:
-    """Yields the outputs of each batch."""
-    size = settings["batch_size"]
-    stack: Stack = stack_plainly
-    is_fed = len(missing) > (FED_BATCHES_MIN - 1) * size and is_pose_layer(model.predictor.layer)
-    if is_fed := is_fed and is_on("fast_feeding"):
-        from ..shortcuts.fast_feeding import feed_ahead
-        from ..shortcuts.frame_preparation import fast_stack
-
-        stack = stack if source.counted is None else fast_stack()
-    read = (as_batch(source, pictures, stack) for pictures in group(reader, missing, size))
-    # After an error, Python would otherwise exit while the thread is inside OpenCV, and abort.
-    with contextlib.closing(read_ahead(read, BATCHES_AHEAD)) as batches:
-        if is_fed:
-            yield from feed_ahead(model, batches, settings.order.cores)
-        else:
-            yield from model.predictor.predict_streaming(batches, **model.overrides)
-
-
-def record_batches(
-    settings: Settings,
-    outputs: Generator[Any],
-    records: Records,
-    checkpoints: Checkpoints,
-    parts: list[int] | None,
-) -> bool:
-    """Returns False if it was stopped. `parts` are the sizes of all shards, if this is one."""
-    total, stop = len(records.is_done), accept_stop()
-    progress, window = Progress("predicting", total, parts=parts), settings.window_progress()
-    earlier, since = records.count, time.monotonic()
-    if earlier > 0:
-        print(f"Continuing after {earlier} of {total} frames", flush=True)
-    settings.log(f"Starting inference | source={Path(settings.order.source).name} | frames={total}")
-    with contextlib.closing(outputs), saving_at_end(checkpoints):
-        progress.report(records.count)
-        for batch in outputs:
-            records.add(pack_batch(batch.slim()))
-            checkpoints.save_if_due()
-            progress.report(records.count)
-            window(records.count, total)
-            if stop.is_made and records.count < total:
-                return False
-    # As in sleap-nn, frames that cannot be read leave the total.
-    if (done := records.count) < total:
-        Progress("predicting", done, parts=parts).report(done)
-        window(done, done)
-    rate = (done - earlier) / (time.monotonic() - since)
-    settings.log(f"Inference complete | frames={done} | throughput={rate:.1f} fps")
-    return True
+    def _predict(self, read: Generator[Any]) -> Generator[Any]:
+        predictor, overrides = self._model.predictor, self._model.overrides
+        # After an error, Python would otherwise exit while a thread is inside OpenCV, and abort.
+        with contextlib.closing(read):
+            batches: Iterator[Any] = read
+            if self._uploads:
+                batches = (upload(batch, predictor.device) for batch in read)
+            if can_group_aside(predictor):
+                outputs = group_aside(predictor, overrides, batches)
+            else:
+                outputs = predictor.predict_streaming(batches, **overrides)
+            with contextlib.closing(outputs):
+                yield from (one.slim() for one in outputs)

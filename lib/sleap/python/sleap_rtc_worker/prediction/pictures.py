@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import array
+import copy
+import math
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
@@ -44,16 +46,24 @@ class CountedPictures:
     """Frame N is the Nth picture of the video."""
 
     def __init__(self, source: Source, reader: CountingReader) -> None:
-        self._reader, self._frames, self._backend = reader, source.keys, source.videos[0].backend
+        self.video, self.frames = reader.video, source.keys
+        self._read, self._backend = reader.read, source.videos[0].backend
+        self.pixel_count = math.prod(self._backend.shape[1:3])
         self._is_grey = self._backend.shape[-1] == 1
         self._may_have_colour = colour_keeper().doubts(self._backend)
         surveyed = source.keys if source.all_shards is None else source.all_shards
         readable = array.array("q", np.setdiff1d(surveyed, list(reader.video.lost)))
         self.surveyor = Surveyor(readable) if len(readable) >= SURVEYED_FRAMES_MIN else None
 
+    def reading_with(self, read: Callable[[int], Any]) -> CountedPictures:
+        """Returns a copy for another thread, which gets a frame's image from `read`."""
+        other = copy.copy(self)
+        other._read, other.surveyor = read, self.surveyor and self.surveyor.branch()
+        return other
+
     def read(self, position: int) -> Picture | None:
-        frame = int(self._frames[position])
-        if frame >= self._reader.video.stop or (pixels := self._reader.read(frame)) is None:
+        frame = int(self.frames[position])
+        if frame >= self.video.stop or (pixels := self._read(frame)) is None:
             return None
         if self.surveyor is not None:
             self.surveyor.see(frame, pixels)

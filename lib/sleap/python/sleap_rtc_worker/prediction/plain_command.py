@@ -28,6 +28,7 @@ def run_command(settings: Settings, frames: Sequence[int] | None) -> None:
     order = settings.order
     words = ["predict", "--data_path", order.source, "-o", order.predictions, *settings.options]
     words += [word for model in order.models for word in ("--model_paths", model)]
+    words += ["--integral_refinement", settings["integral_refinement"]]
     words += [] if frames is None else ["--frames", ",".join(map(str, frames))]
     try:
         cli(words, "sleap-nn")

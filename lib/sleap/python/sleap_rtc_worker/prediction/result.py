@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import itertools
 import os
 from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
@@ -124,17 +123,29 @@ def write_whole(
         save_labels(settings, labels, path)
 
 
+def blocks_of(records: Iterator[Record]) -> Iterator[list[Any]]:
+    batches: list[Any] = []
+    frames = 0
+    for record in records:
+        batches.append(unpack_batch(record))
+        if (frames := frames + len(record.keys)) >= BLOCK_FRAMES:
+            yield batches
+            batches, frames = [], 0
+    if batches:
+        yield batches
+
+
 def write_blocks(
     settings: Settings, poses: Poses, records: Iterator[Record], ending: Callable[[], Any]
 ) -> None:
     reserve_memory(0)
-    empty, count = poses([]), max(1, BLOCK_FRAMES // settings["batch_size"])
+    empty = poses([])
     tracker = settings.tracker and FrameTracker(settings.tracker, empty)
     print(f"{'Tracking' if tracker else 'Saving'} the frames in blocks", flush=True)
     progress = functools.cache(lambda total: tracking_progress(settings, total))
     keeps_empty_frames, done = not settings["no_empty_frames"], 0
     with saving(settings) as path, frame_tables(path, empty, keeps_empty_frames) as tables:
-        for batches in iter(lambda: list(map(unpack_batch, itertools.islice(records, count))), []):
+        for batches in blocks_of(records):
             if tracker:
                 labels = poses(batches)
                 record_tracker_input(labels, settings.order.predictions, is_first=done == 0)

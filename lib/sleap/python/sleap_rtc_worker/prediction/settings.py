@@ -26,11 +26,22 @@ def read_frames(path: str) -> Sequence[int]:
     return ranges[0] if len(ranges) == 1 else [frame for one in ranges for frame in one]
 
 
-def is_embedding_model(model: str) -> bool:
-    """sleap-nn's own test would take a tenth of a short video's time."""
+def heads_of(model: str) -> dict[str, Any]:
+    """sleap-nn's own reader would take a tenth of a short video's time."""
     path = Path(model, "training_config.yaml")
     config = yaml.load(path.read_bytes(), yaml.CSafeLoader) if path.exists() else {}
-    return config.get("model_config", {}).get("head_configs", {}).get("embedding") is not None
+    heads = config.get("model_config", {}).get("head_configs", {})
+    return {name: head for name, head in heads.items() if head is not None}
+
+
+def default_refinement(heads: dict[str, Any], usual: str) -> str:
+    """Returns the method that places a point between pixels. It must not depend on the worker.
+
+    sleap-nn 0.4 has a new default for the second model of a pair. A model gets that only if earlier
+    releases cannot run it, which a key that 0.4 adds to those heads shows.
+    """
+    is_new = any("probpose_head" in (head.get("confmaps") or ()) for head in heads.values())
+    return usual if is_new else "integral"
 
 
 class Settings:
@@ -40,7 +51,8 @@ class Settings:
         self.order, self.options = order, options
         self.frames = None if order.frames is None else read_frames(order.frames)
         self.is_of_labels = order.source.endswith(".slp")
-        self.has_embedding_model = any(map(is_embedding_model, order.models))
+        self._heads = {name: x for model in order.models for name, x in heads_of(model).items()}
+        self.has_embedding_model = "embedding" in self._heads
         try:
             self._parse()
         except click.ClickException as error:
@@ -91,8 +103,12 @@ class Settings:
         with cli.predict.make_context("predict", words) as context:
             self.values = {name: x for name, x in context.params.items() if name != "data_path"}
             cli._check_tracker_flags(self.values)
-            is_given = context.get_parameter_source("save_embeddings").name == "COMMANDLINE"
+            sources = {name: context.get_parameter_source(name) for name in self.values}
+        self.given = {name for name, source in sources.items() if source.name == "COMMANDLINE"}
+        if (name := "integral_refinement") not in self.given:
+            self.values[name] = default_refinement(self._heads, self[name])
         # Whether the appearance vectors of the input are saved. By default they are if it has some.
+        is_given = "save_embeddings" in self.given
         self.keeps_vectors = self["save_embeddings"] != "none" if is_given else None
         self.tracker: Any = None
         if self["tracking"] and not self.has_embedding_model and not order.only_saves:

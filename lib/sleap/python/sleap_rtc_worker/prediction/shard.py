@@ -14,6 +14,7 @@ from ..fixes.exact_frames import ExactVideo, open_exactly
 from ..fixes.replaced_reader import replace_reader
 from ..quality.picture_survey import SurveyRecord
 from ..stage.stage_order import ShardOrder
+from .batch_size import common_multiple
 from .damage_report import damaged_among
 from .settings import Settings
 from .source import Source
@@ -42,7 +43,7 @@ class Description(TypedDict, total=False):
 
 def shard_ranges(order: ShardOrder, wanted: range, claimed: int) -> list[range]:
     """Each gets whole batches, so that they equal those of one run."""
-    size, count = order["batch_size"], order["count"]
+    size, count = order["batch_size"] or common_multiple(wanted, claimed), order["count"]
     batches = max(0, -((wanted.start - min(wanted.stop, claimed)) // size))
     starts = [min(wanted.stop, wanted.start + batches * at // count * size) for at in range(count)]
     # The last shard also takes the frames that the header does not count.

@@ -96,6 +96,17 @@ class Surveyor:
         self._last: tuple[int, Any, Any] = (-2, None, None)
         self.survey = copy.deepcopy(EMPTY_SURVEY)
 
+    def branch(self) -> "Surveyor":
+        """Returns an empty one for another thread. `add` takes its survey."""
+        branch = copy.copy(self)
+        branch._last, branch.survey = (-2, None, None), copy.deepcopy(EMPTY_SURVEY)
+        return branch
+
+    def add(self, branch: "Surveyor") -> None:
+        self.survey["samples"] |= branch.survey["samples"]
+        self.survey["shown"] += branch.survey["shown"]
+        self.survey["ordinary"] += branch.survey["ordinary"]
+
     def see(self, frame: int, image: Picture) -> None:
         at = bisect.bisect_left(self._frames, frame)
         if at == len(self._frames) or self._frames[at] != frame:

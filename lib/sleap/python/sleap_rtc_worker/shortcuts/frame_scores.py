@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ..stage.program_state import PROCESS
-from ..upstream.availability import is_on, is_turned_off, turn_off
+from ..upstream.availability import is_needless, is_on, is_turned_off, turn_off
 from ..upstream.patching import Function, intercept
 
 # Add a method only after `frame_scores_slow_test.ts` has passed with it.
@@ -106,6 +106,8 @@ def collect_garbage_rarely() -> None:
 
 def score_frames_at_once() -> None:
     """Patches the trackers of this process and of its later forks. The log says how they score."""
+    if is_needless("fast_scoring"):
+        return
     if not is_on("fast_scoring"):
         is_off = is_turned_off("fast_scoring")
         state = "turned off on this worker" if is_off else "untested with this sleap-nn"

@@ -10,14 +10,14 @@ Result = TypeVar("Result")
 
 
 def threaded_map(
-    work: Callable[[Item], Result], items: Iterable[Item], threads: int = 1
+    work: Callable[[Item], Result], items: Iterable[Item]
 ) -> Generator[Result, None, None]:
-    """Keeps the order. The caller's thread reads `items`, at most one for each thread ahead."""
+    """The caller's thread reads `items`, one ahead of the results."""
     pending: collections.deque[Future[Result]] = collections.deque()
-    with ThreadPoolExecutor(threads) as pool:
+    with ThreadPoolExecutor(1) as pool:
         for item in items:
             pending.append(pool.submit(work, item))
-            if len(pending) > threads:
+            if len(pending) > 1:
                 yield pending.popleft().result()
         while pending:
             yield pending.popleft().result()

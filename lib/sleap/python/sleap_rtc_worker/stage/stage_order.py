@@ -54,7 +54,7 @@ class ConversionOrder:
 class ShardOrder(TypedDict):
     index: int
     count: int
-    batch_size: int
+    batch_size: int | None
 
 
 @dataclass(frozen=True)
@@ -69,6 +69,7 @@ class PredictionOrder:
     only_saves: bool = False
     releases_gpu: bool = False
     cores: int | None = None
+    precision: Literal["fp32", "fp16"] = "fp32"
     digests: dict[str, str] = field(default_factory=dict)
 
 

@@ -25,6 +25,11 @@ def release_of(version: str) -> list[int]:
     return [int(number) for number in re.findall(r"\d+", version)[:3]]
 
 
+def is_prerelease(version: str) -> bool:
+    """No registry has these, so they are installed from their source."""
+    return re.search("[a-z]", version) is not None
+
+
 @functools.cache
 def is_from_archive() -> bool:
     """An installation from git or from a folder may differ from the release that it names."""
@@ -55,11 +60,14 @@ def has_version(feature: str) -> bool:
         return True
     installed = installed_version(feature)
     if isinstance(versions, list):
-        return installed in versions and (
-            FEATURES[feature].package != "sleap-nn" or is_from_archive()
-        )
+        return installed in versions and (is_prerelease(installed) or is_from_archive())
     is_reached = installed is None or release_of(installed) >= release_of(versions)
     return is_reached != versions.startswith("<")
+
+
+def is_needless(shortcut: str) -> bool:
+    first, installed = FEATURES[shortcut].needless_from, installed_version(shortcut)
+    return None not in (first, installed) and release_of(str(installed)) >= release_of(str(first))
 
 
 def missing_name(feature: str) -> "str | None":

@@ -25,6 +25,8 @@ class Feature:
     # Of that package: `any`, `>=VERSION`, `<VERSION`, or the releases with which `test` has passed.
     versions: str | list[str]
     test: str
+    # The release from which the package is as fast without this shortcut.
+    needless_from: str | None = None
     # The reason for each name that it replaces, and for each that it calls or imitates.
     patches: dict[str, str] = field(default_factory=dict)
     uses: dict[str, str] = field(default_factory=dict)

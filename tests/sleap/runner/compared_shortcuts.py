@@ -28,10 +28,9 @@ from compared_predictions import (
 )
 from omegaconf import OmegaConf
 from sleap_nn.inference.ops import paf
-from sleap_nn.inference.ops.crops import crop_bboxes, make_centered_bboxes
 from sleap_nn.training.model_trainer import ModelTrainer
 from sleap_rtc_worker.fixes.lost_colour import keep_colour_in_training
-from sleap_rtc_worker.shortcuts import fast_feeding, fast_grouping, fast_pictures, frame_preparation
+from sleap_rtc_worker.shortcuts import fast_grouping, grouping_thread
 from sleap_rtc_worker.shortcuts.checked_calls import is_identical
 from sleap_rtc_worker.upstream.patching import undo_patches
 
@@ -42,25 +41,10 @@ def stack(dtype):
     return path
 
 
-def mirror(frames, *_):
-    return [[plane[:, ::-1] for plane in planes] for planes in frames]
-
-
 def steps_that_differ():
-    """Has what videos rarely give: boxes outside the picture, missing body parts and equal scores."""
+    """Has what videos rarely give: missing body parts and equal scores."""
     differing = set()
     for _ in range(300):
-        frames = torch.from_numpy(pictures(3, 21, 30, RANDOM.choice([1, 3]))).permute(0, 3, 1, 2)
-        count, size = RANDOM.integers(1, 6), tuple(RANDOM.integers(2, 40, 2).tolist())
-        centres = torch.from_numpy(RANDOM.integers(-200, 300, (count, 2)) / 4).float()
-        given = (
-            frames,
-            make_centered_bboxes(centres, *size),
-            torch.from_numpy(RANDOM.integers(3, size=count)),
-            size,
-        )
-        if not is_identical(crop_bboxes(*given), fast_pictures.cut_crops(*given)):
-            differing.add("crops")
         given = (
             torch.from_numpy(RANDOM.integers(5, size=RANDOM.integers(40))).int(),
             [(0, 1), (3, 1), (1, 2), (2, 4)],
@@ -93,18 +77,18 @@ def steps_that_differ():
     return sorted(differing)
 
 
-def network_inputs(heads, channels, path, *options, off=""):
-    found, _ = predict(arguments(heads, channels, 1.0, path, *options), off)
+def network_inputs(heads, channels, path, *options):
+    found, _ = predict(arguments(heads, channels, 1.0, path, *options))
     return [digest for *_, digest, _thread in found["inputs"]]
 
 
-def gets_colour(path, *options, heads=("single_instance",), channels=3, off=""):
+def gets_colour(path, *options, heads=("single_instance",), channels=3):
     """Returns whether the networks get what they do from the video if labels call it colour."""
     source = sio.load_slp(path).videos[0].filename if path.endswith(".slp") else path
     sio.Labels(videos=[sio.load_video(source, grayscale=False)]).save("rgb.slp")
     wanted = network_inputs(heads, channels, "rgb.slp", "--video_index", "0", *options)
     index = ["--video_index", "0"] * path.endswith(".slp")
-    return network_inputs(heads, channels, path, *index, *options, off=off) == wanted
+    return network_inputs(heads, channels, path, *index, *options) == wanted
 
 
 def pair_gets_colour(path):
@@ -134,7 +118,6 @@ def cases_with_colour():
     cases = {
         "black start": gets_colour(black_start),
         "long black start": gets_colour(video(3, black=18)),
-        "without shortcuts": gets_colour(video(3, black=18), off="fast_feeding"),
         "later frames": gets_colour(black_start, "--frames", "20-22"),
         "labels": gets_colour("detected.slp"),
         "pictures": gets_colour("sequence"),
@@ -164,20 +147,14 @@ combinations = [
     for channels, scale in ((1, 1.0), (1, 0.7), (3, 1.0), (3, 0.5))
     for path in (video(channels), video(channels, 83, 70), video(4 - channels))
 ]
-fed = {
+short = {
     f"{heads[-1]} {channels} {scale} {path}": compare(heads, channels, scale, path)
     for heads, channels, scale, path in combinations[:: int(sys.argv[2])]
 }
-for size in "1235":
-    for channels, scale in ((1, 0.7), (3, 0.5)):
-        options = ("--batch_size", size, "--max_instances", "1")
-        fed[f"batch {size} {channels}"] = compare(
-            PAIR, channels, scale, video(channels, 31, 40), *options
-        )
 for dtype in ("uint8", "float32"):
-    fed[dtype] = compare(PAIR, 1, 0.7, stack(dtype))
-fed["two videos"] = compare(PAIR, 1, 0.7, labels("two.slp", video(1), video(3, 83, 70)))
-fed["range, tracked"] = compare(PAIR, 1, 0.7, video(1), "--frames", "3-25", "--tracking")
+    short[dtype] = compare(PAIR, 1, 0.7, stack(dtype))
+short["two videos"] = compare(PAIR, 1, 0.7, labels("two.slp", video(1), video(3, 83, 70)))
+short["range, tracked"] = compare(PAIR, 1, 0.7, video(1), "--frames", "3-25", "--tracking")
 long, options = video(1, count=1_001), ("--batch_size", "24", "--max_instances", "2")
 streamed = {
     heads[-1]: compare(heads, 1, 1.0, long, *options)
@@ -197,22 +174,12 @@ streamed["labels"] = compare(
     ["single_instance"], 1, 1.0, labels("long.slp", video(1), long), "--video_index", "1"
 )
 faults = {
-    "channels": planted(
-        frame_preparation,
-        "stack_into",
-        lambda _, batch, *__: np.copyto(batch, batch[..., ::-1]),
-        PAIR,
-    ),
-    "layout": planted(
-        frame_preparation, "padded_like", lambda batch, *_: batch.mT.contiguous().mT, PAIR
-    ),
-    "crops": planted(fast_feeding, "cut_crops", lambda crops, *_: crops.roll(1, -1), PAIR),
-    "crash": planted(fast_feeding, "match_candidates", lambda *_: 1 / 0, ["bottomup"]),
-    "mirrored after a black start": planted(
-        frame_preparation, "resized_planes", mirror, PAIR, black=16
-    ),
-    "crops after a black start": planted(
-        fast_feeding, "cut_crops", lambda crops, *_: crops.copy_(crops.roll(1, -1)), PAIR, black=16
+    "crash": planted(grouping_thread, "match_candidates", lambda *_: 1 / 0, ["bottomup"]),
+    "scores": planted(
+        grouping_thread,
+        "score_candidates",
+        lambda found, *_: (*found[:2], [scores + 1e-6 for scores in found[2]]),
+        ["bottomup"],
     ),
 }
 others = {
@@ -220,4 +187,4 @@ others = {
     "steps": steps_that_differ(),
     "threads": threads_after_lack_of_memory(),
 }
-print(json.dumps({"fed": fed, "streamed": streamed, "faults": faults, **others}))
+print(json.dumps({"short": short, "streamed": streamed, "faults": faults, **others}))

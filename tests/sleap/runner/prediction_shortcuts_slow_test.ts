@@ -23,7 +23,7 @@ const casesSchema = z.record(
   }),
 );
 const answerSchema = z.object({
-  fed: casesSchema,
+  short: casesSchema,
   streamed: casesSchema,
   faults: casesSchema,
   colour: z.array(z.string()),
@@ -34,12 +34,12 @@ const answerSchema = z.object({
 function assertSame(cases: z.infer<typeof casesSchema>, count: number, isStreamed: boolean): void {
   equal(Object.keys(cases).length, count);
   for (const [name, result] of Object.entries(cases)) {
-    const expected = { differences: [], is_fed: true, is_streamed: isStreamed, notices: [] };
+    const expected = { differences: [], is_fed: false, is_streamed: isStreamed, notices: [] };
     deepEqual({ name, ...result }, { name, ...expected });
   }
 }
 
-Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
+Deno.test("sleap-nn: the shortcuts change no bit on a CPU", {
   ignore: lacks("sleap-nn"),
 }, (test) =>
   withFolder(async (folder) => {
@@ -52,8 +52,8 @@ Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
     );
     const answer = answerSchema.parse(JSON.parse(printed));
 
-    await test.step("the network gets the same bytes and strides, on the same thread", () => {
-      assertSame(answer.fed, sized(20, 48), false);
+    await test.step("the network gets the same bytes, on the same thread", () => {
+      assertSame(answer.short, sized(12, 40), false);
       deepEqual(answer.steps, []);
     });
 
@@ -62,10 +62,10 @@ Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
     });
 
     await test.step("a job finds a planted fault, and still gives sleap-nn's results", () => {
-      equal(Object.keys(answer.faults).length, 6);
+      equal(Object.keys(answer.faults).length, 2);
       for (const { differences, notices } of Object.values(answer.faults)) {
         deepEqual(differences, []);
-        match(notices[0] ?? "", /^\[shortcut_off\] fast_feeding: /);
+        match(notices[0] ?? "", /^\[shortcut_off\] fast_grouping: /);
       }
     });
 
@@ -73,7 +73,6 @@ Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
       deepEqual(answer.colour, [
         "black start",
         "long black start",
-        "without shortcuts",
         "later frames",
         "labels",
         "pictures",
