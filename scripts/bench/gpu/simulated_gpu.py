@@ -102,29 +102,52 @@ class Gpu:
         return answer
 
     def count_operations(self) -> None:
-        plain = strict_cuda.StrictMode.__torch_function__
+        """Also counts the imitation's checks of the driving thread's other calls as the device's time."""
+        strict = strict_cuda.StrictMode.__torch_function__
 
         def counted(
             mode: Any, function: Any, types: Any, args: Any = (), options: Any = None
         ) -> Any:
-            start_s = time.thread_time()
-            result = plain(mode, function, types, args, options)
-            tensors = strict_cuda.tensors_in([args, result])
+            name, options = getattr(function, "__name__", ""), options or {}
+            may_move = name in ("to", "cuda", "type_as") or bool(
+                {"device", "pin_memory"} & {*options}
+            )
             is_driving = threading.current_thread() is threading.main_thread()
-            if is_driving and any(map(strict_cuda.is_on_device, tensors)):
-                self.operations += getattr(function, "__name__", "") != "__get__"
+            if not may_move and not (is_driving and strict_cuda.state.context):
+                return function(*args, **options)
+            if not is_driving:
+                return strict(mode, function, types, args, options)
+            start_s = time.thread_time()
+            if not may_move and not any(
+                map(strict_cuda.is_on_device, strict_cuda.tensors_in(args))
+            ):
                 self.device_s += time.thread_time() - start_s
+                return function(*args, **options)
+            result = strict(mode, function, types, args, options)
+            self.operations += name != "__get__"
+            self.device_s += time.thread_time() - start_s
             return result
 
         strict_cuda.StrictMode.__torch_function__ = counted
 
 
+def resize_coarsely(image: Any, scale: float) -> Any:
+    """Interpolating on the imitated device would take longer than all the rest."""
+    step = round(1 / scale)
+    return image[..., ::step, ::step]
+
+
 def install() -> None:
+    from sleap_nn.data import resizing
     from sleap_nn.inference.layers import bottomup, centered_instance, centroid, single_instance
     from sleap_nn.inference.layers.backends.torch_backend import TorchBackend
 
     gpu = Gpu()
     gpu.count_operations()
+    plain_resize = resizing.resize_image
+    resizing.resize_image = lambda image, scale: (
+        resize_coarsely if image.is_cuda else plain_resize
+    )(image, scale)
     TorchBackend.__call__ = lambda backend, batch: gpu.run(backend.model.model_type, batch)
     centroid.find_local_peaks = bottomup.find_local_peaks = local_peaks
     centered_instance.find_global_peaks = single_instance.find_global_peaks = global_peaks

@@ -14,7 +14,7 @@ import av
 import numpy as np
 import sleap_io as sio
 import torch
-from sleap_rtc_worker.shortcuts import fast_grouping, parallel_reading
+from sleap_rtc_worker.shortcuts import grouping_thread, parallel_reading
 
 sys.path.append(str(Path(__file__).parents[1] / "runner"))
 from compared_predictions import (
@@ -163,9 +163,9 @@ results = {
     "streamed": compare(SINGLE, 1, 1.0, video(1, count=1_001), "--batch_size", "40", *CUDA),
     # This fault changes nothing on a CPU.
     "planted": planted(
-        fast_grouping,
-        "list_candidates",
-        lambda found, *_: tuple(torch.from_numpy(one.numpy()) for one in found),
+        grouping_thread,
+        "score_candidates",
+        lambda found, _scorer, fields, *_: found if len(fields.numpy()) else None,
         ["bottomup"],
         *CUDA,
     ),

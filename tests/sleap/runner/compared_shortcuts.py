@@ -50,10 +50,7 @@ def steps_that_differ():
             [(0, 1), (3, 1), (1, 2), (2, 4)],
             5,
         )
-        if not is_identical(
-            pairs := paf.get_connection_candidates(*given), fast_grouping.list_candidates(*given)
-        ):
-            differing.add("candidates")
+        pairs = paf.get_connection_candidates(*given)
         scores = torch.from_numpy(RANDOM.integers(-3, 4, len(pairs[0])) / 3).float()
         if (pairs[0] == 0).sum() > 1:
             scores[0] = np.nan

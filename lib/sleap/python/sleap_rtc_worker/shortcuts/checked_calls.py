@@ -9,7 +9,7 @@ from ..upstream.patching import Function
 
 
 def is_identical(one: Any, other: Any) -> bool:
-    """Arrays and tensors must have the same strides too, because those select a GPU's algorithm."""
+    """Arrays and tensors must have the same strides too, because those may change later rounding."""
     if type(one) is not type(other):
         return False
     if isinstance(one, (tuple, list)):

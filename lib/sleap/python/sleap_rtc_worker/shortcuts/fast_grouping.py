@@ -1,4 +1,4 @@
-"""Lists, scores and matches the possible limbs of a bottom-up model's peaks.
+"""Lists, scores and matches the possible limbs of a bottom-up model's peaks, which are on the CPU.
 
 sleap-nn takes about twenty tensor operations for each limb of each frame, and some wait for the GPU.
 These functions only rearrange indexes and scores, and leave the arithmetic to sleap-nn's.
@@ -16,52 +16,45 @@ from sleap_nn.inference.ops import paf
 
 def list_candidates(
     peak_nodes: Any, edges: Sequence[tuple[int, int]], nodes: int
-) -> tuple[Any, Any]:
-    """Returns what `get_connection_candidates` does: the edge and the two peaks of each pair."""
+) -> list[tuple[int, int, int]]:
+    """Returns the edge and the two peaks of each pair, in the order of `get_connection_candidates`."""
     peaks: list[list[int]] = [[] for _ in range(nodes)]
     node_of = peak_nodes.tolist()
-    # The sort is not stable, so only the same call on the same device gives sleap-nn's order.
+    # The sort is not stable, so only the same call gives sleap-nn's order.
     for peak in torch.argsort(peak_nodes).tolist():
         peaks[node_of[peak]].append(peak)
-    pairs = [pair for start, end in edges for pair in itertools.product(peaks[start], peaks[end])]
-    counts = [len(peaks[start]) * len(peaks[end]) for start, end in edges]
-    return (
-        torch.from_numpy(np.arange(len(edges), dtype=np.int32).repeat(counts)),
-        torch.from_numpy(np.array(pairs, np.int64).reshape(-1, 2)).to(peak_nodes.device),
-    )
+    return [
+        (edge, one, other)
+        for edge, (start, end) in enumerate(edges)
+        for one in peaks[start]
+        for other in peaks[end]
+    ]
 
 
 def score_candidates(
     scorer: Any, fields: Any, peaks: list[Any], peak_nodes: list[Any]
 ) -> tuple[Any, ...]:
-    """Returns what `PAFScorer.score_paf_lines` does, but finds the lines of all frames in one call."""
-    edges, pairs = zip(
-        *(list_candidates(nodes, scorer.edge_inds, scorer.n_nodes) for nodes in peak_nodes)
+    """Returns what `PAFScorer.score_paf_lines` does, with one read of `fields`, which may be on a GPU."""
+    listed = [list_candidates(nodes, scorer.edge_inds, scorer.n_nodes) for nodes in peak_nodes]
+    counts = list(map(len, listed))
+    rows = np.fromiter(itertools.chain.from_iterable(itertools.chain(*listed)), np.int64)
+    edges, pairs = torch.from_numpy(rows).reshape(-1, 3).split([1, 2], dim=1)
+    edges, pairs = edges[:, 0].int(), pairs.contiguous()
+    frames = torch.from_numpy(np.arange(len(counts)).repeat(counts))
+    firsts = torch.tensor([0, *itertools.accumulate(map(len, peaks))])
+    all_peaks, all_pairs = torch.cat(peaks), pairs + firsts[frames, None]
+    places = paf.make_line_subs(
+        all_peaks, all_pairs, edges, scorer.n_points, scorer.pafs_stride, fields.shape[1:3]
     )
-    firsts = itertools.accumulate(map(len, peaks), initial=0)
-    all_pairs = torch.cat([own + first for own, first in zip(pairs, firsts)])
-    lines = paf.make_line_subs(
-        torch.cat(peaks),
-        all_pairs,
-        torch.cat(edges),
-        scorer.n_points,
-        scorer.pafs_stride,
-        fields.shape[1:3],
-    )
+    lines = fields[(frames[:, None, None], *places.unbind(-1))].cpu()
     longest = scorer.max_edge_length_ratio * max(fields.shape[1:]) * scorer.pafs_stride
-    # The sums stay separate for each frame, because their rounding may depend on their number.
-    scores = [
-        paf.score_paf_lines(
-            fields[at][own.unbind(-1)], peaks[at], pairs[at], longest, scorer.dist_penalty_weight
-        )
-        for at, own in enumerate(lines.split(list(map(len, pairs))))
-    ]
-    return list(edges), list(pairs), scores
+    scores = paf.score_paf_lines(lines, all_peaks, all_pairs, longest, scorer.dist_penalty_weight)
+    return tuple(list(one.split(counts)) for one in (edges, pairs, scores))
 
 
 def match_candidates(edges: Any, pairs: Any, scores: Any, edge_count: int) -> tuple[Any, ...]:
     """Returns what `match_candidates_sample` does, for the pairs from `list_candidates`."""
-    edges, pairs, scores = (one.detach().cpu().numpy() for one in (edges, pairs, scores))
+    edges, pairs, scores = edges.numpy(), pairs.numpy(), scores.numpy()
     order = np.lexsort((pairs[:, 1], pairs[:, 0], edges))
     costs, starts = np.where(np.isnan(scores), np.inf, -scores)[order], pairs[order, 0].tolist()
     limits = np.searchsorted(edges, range(edge_count + 1)).tolist()

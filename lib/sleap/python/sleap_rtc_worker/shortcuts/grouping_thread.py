@@ -12,7 +12,7 @@ import attrs
 from sleap_nn.inference.streaming import group_scored_batch
 
 from ..upstream.availability import is_on
-from ..upstream.patching import once_per_program, patch
+from ..upstream.patching import Function, intercept, once_per_program, patch
 from .checked_calls import checked
 from .fast_grouping import match_candidates, score_candidates
 from .threaded_map import threaded_map
@@ -56,9 +56,17 @@ def replace_steps() -> None:
     def is_empty(tensor: Any, *_args: Any) -> bool:
         return len(tensor) == 0
 
+    def on_cpu(plain: Function) -> Function:
+        return lambda scorer, fields, *peaks: plain(scorer, fields.cpu(), *peaks)
+
+    # sleap-nn would wait for the GPU to select each frame's peaks.
+    @intercept("sleap_nn.inference.layers.bottomup:find_local_peaks")
+    def find_peaks(plain: Function, *args: Any, **options: Any) -> tuple[Any, ...]:
+        return tuple(column.cpu() for column in plain(*args, **options))
+
     patch(
         "sleap_nn.inference.ops.paf:PAFScorer.score_paf_lines",
-        checked(SHORTCUT, score_candidates, has_peaks),
+        lambda plain: checked(SHORTCUT, score_candidates, has_peaks)(on_cpu(plain)),
     )
     patch(
         "sleap_nn.inference.ops.paf:match_candidates_sample",
