@@ -8,7 +8,7 @@ import { withFolder } from "../../support/condition.ts";
 import { sized } from "../../support/test_size.ts";
 import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 
-const COMPARISON = join(import.meta.dirname ?? ".", "compared_feeding.py");
+const COMPARISON = join(import.meta.dirname ?? ".", "compared_shortcuts.py");
 
 /** The short form takes one in five of the 36 combinations of a model and a video. */
 const STEP = sized(5, 1);
