@@ -24,20 +24,21 @@ class FrameCursor:
         # Whether a picture's time gives its number. Otherwise the pictures are counted.
         self.is_timed = False
         self._opened: Any = None
-        self._threads = 0
+        # Those of its decoder. 0 stands for all cores.
+        self.threads = 0
         # The decoder holds the frame before `position`, which has this time.
         self.position, self.time = 0, 0.0
 
     @property
     def decoder(self) -> Any:
         packets = self.packets
-        self._opened = self._opened or self.kind(packets.path, packets.by_index, self._threads)
+        self._opened = self._opened or self.kind(packets.path, packets.by_index, self.threads)
         return self._opened
 
     def twin(self, threads: int) -> "FrameCursor":
         """Returns a cursor at the start of the same video, with a decoder of its own."""
         twin = copy.copy(self)
-        twin._threads = threads
+        twin.threads = threads
         twin.rewind()
         return twin
 

@@ -37,6 +37,10 @@ class CountingReader:
                 )
         return image
 
+    def continue_at(self, frame: int) -> None:
+        """Others have read the frames before it, so sleap-io would not jump there."""
+        self._previous = max(self._previous, frame - 1)
+
     def note_length(self) -> None:
         """Says so if the header is wrong about the requested frames."""
         stop, claimed = self.video.stop, self.video.claimed

@@ -63,7 +63,7 @@ class Complaints:
     """Tells one reader of the errors that FFmpeg logs for any. Some are harmless."""
 
     total = 0
-    _counting = threading.Lock()
+    counting = threading.Lock()
 
     def __init__(self) -> None:
         self._taken = self._count()
@@ -75,7 +75,7 @@ class Complaints:
 
     @classmethod
     def _count(cls) -> int:
-        with cls._counting:
+        with cls.counting:
             line = last_c_error_line()
             if (at := line.raw.find(b" @ 0x")) >= 0:
                 line[at + 1] = b"-"

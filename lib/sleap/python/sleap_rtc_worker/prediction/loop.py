@@ -137,7 +137,7 @@ class Prediction:
         return is_through
 
     def _provenance(self, start: datetime) -> dict[str, Any]:
-        own = build_inference_provenance(
+        own: dict[str, Any] = build_inference_provenance(
             model_paths=self._order.models,
             input_path=self._order.source,
             start_time=start,

@@ -91,10 +91,12 @@ class NetworkRun:
 
     def _attempt(self, missing: Integers) -> Generator[Any]:
         reader, size = self._reader, self._size
+        reading = None
         if self._shares_cores and isinstance(reader, CountedPictures):
-            if reading := plan_reading(reader, missing, size, self._cores):
-                yield from reading.in_order(self._predict(reading.batches(self._as_batch)))
-                missing = missing[np.searchsorted(missing, reading.position) :]
+            reading = plan_reading(reader, missing, size, self._cores)
+        if reading is not None:
+            yield from reading.in_order(self._predict(reading.batches(self._as_batch)))
+            missing = missing[np.searchsorted(missing, reading.position) :]
         batches = map(self._as_batch, group(reader, missing, size))
         yield from self._predict(read_ahead(batches, BATCHES_AHEAD))
 

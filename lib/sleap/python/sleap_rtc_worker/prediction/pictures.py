@@ -46,8 +46,9 @@ class CountedPictures:
     """Frame N is the Nth picture of the video."""
 
     def __init__(self, source: Source, reader: CountingReader) -> None:
-        self.video, self.frames = reader.video, source.keys
-        self._read, self._backend = reader.read, source.videos[0].backend
+        self.video, self.frames, self.continue_at = reader.video, source.keys, reader.continue_at
+        self.read_image: Callable[[int], Any] = reader.read
+        self._backend = source.videos[0].backend
         self.pixel_count = math.prod(self._backend.shape[1:3])
         self._is_grey = self._backend.shape[-1] == 1
         self._may_have_colour = colour_keeper().doubts(self._backend)
@@ -58,12 +59,12 @@ class CountedPictures:
     def reading_with(self, read: Callable[[int], Any]) -> CountedPictures:
         """Returns a copy for another thread, which gets a frame's image from `read`."""
         other = copy.copy(self)
-        other._read, other.surveyor = read, self.surveyor and self.surveyor.branch()
+        other.read_image, other.surveyor = read, self.surveyor and self.surveyor.branch()
         return other
 
     def read(self, position: int) -> Picture | None:
         frame = int(self.frames[position])
-        if frame >= self.video.stop or (pixels := self._read(frame)) is None:
+        if frame >= self.video.stop or (pixels := self.read_image(frame)) is None:
             return None
         if self.surveyor is not None:
             self.surveyor.see(frame, pixels)

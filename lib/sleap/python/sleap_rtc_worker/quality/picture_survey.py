@@ -98,9 +98,7 @@ class Surveyor:
 
     def branch(self) -> "Surveyor":
         """Returns an empty one for another thread. `add` takes its survey."""
-        branch = copy.copy(self)
-        branch._last, branch.survey = (-2, None, None), copy.deepcopy(EMPTY_SURVEY)
-        return branch
+        return Surveyor(self._frames)
 
     def add(self, branch: "Surveyor") -> None:
         self.survey["samples"] |= branch.survey["samples"]

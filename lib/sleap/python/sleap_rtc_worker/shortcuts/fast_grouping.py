@@ -38,8 +38,8 @@ def score_candidates(
     listed = [list_candidates(nodes, scorer.edge_inds, scorer.n_nodes) for nodes in peak_nodes]
     counts = list(map(len, listed))
     rows = np.fromiter(itertools.chain.from_iterable(itertools.chain(*listed)), np.int64)
-    edges, pairs = torch.from_numpy(rows).reshape(-1, 3).split([1, 2], dim=1)
-    edges, pairs = edges[:, 0].int(), pairs.contiguous()
+    edges = torch.from_numpy(rows[::3].astype(np.int32))
+    pairs = torch.from_numpy(rows.reshape(-1, 3)[:, 1:].copy())
     frames = torch.from_numpy(np.arange(len(counts)).repeat(counts))
     firsts = torch.tensor([0, *itertools.accumulate(map(len, peaks))])
     all_peaks, all_pairs = torch.cat(peaks), pairs + firsts[frames, None]

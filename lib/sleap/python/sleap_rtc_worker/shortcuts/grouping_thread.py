@@ -28,7 +28,8 @@ class Grouping:
         self._outputs: Any = None
 
     def __iter__(self) -> Iterator[Any]:
-        for batch, self._outputs in self._results:
+        for batch, outputs in self._results:
+            self._outputs = outputs
             yield batch
 
     def close(self) -> None:

@@ -66,7 +66,7 @@ def digest_of(picture: Picture | None) -> int | None:
 def read_soundly(cursor: FrameCursor, frame: int) -> Any:
     cursor.move_to(frame)
     # A seek that has failed goes back to the start, from where one decoder is the fastest.
-    has_rewound = cursor.position == 0 and frame > NEAR_FRAMES + SEEK_LEAD
+    has_rewound = cursor.position <= 1 and frame > NEAR_FRAMES + SEEK_LEAD
     if has_rewound or not cursor.decode_to(frame + 1):
         raise Doubt
     if cursor.decoder.take_failure() or cursor.decoder.take_complaint():
@@ -148,7 +148,7 @@ class ParallelReading:
                     self._reader.surveyor.add(branch)
 
     def _give_up(self, reason: str) -> None:
-        frame = self._reader.frames[self.position]
+        self._reader.continue_at(frame := int(self._reader.frames[self.position]))
         print(f"Reading with one decoder from frame {frame}, because {reason}", flush=True)
 
     def _read(self, stretch: Integers, cursor: FrameCursor) -> Generator[list[Picture]]:
