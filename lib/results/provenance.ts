@@ -81,7 +81,7 @@ export const requestFactsSchema = z.object({
   frame_order: z.string().exactOptional(),
   /** By model type. Absent for a model that starts anew and has validation frames of its own. */
   validation_overlap: z.record(z.string(), overlapSchema).exactOptional(),
-  /** By model type: whether it is trained or validated on frames of its test labels, if it has any. */
+  /** For each model type with test labels: whether the model is trained or validated on their frames. */
   test_overlap: z.record(z.string(), overlapSchema).exactOptional(),
   /** Set for a prediction on labelled frames. */
   seen_frames: seenFramesSchema.exactOptional(),

@@ -454,7 +454,7 @@ export class JobRun {
   }
 
   #unstartedVerdict(): Verdict {
-    // A prediction with checkpoints goes on after a stop, so only its worker's end has kept it from starting.
+    // A stop does not cancel a prediction with checkpoints. If one has not started, its worker has shut down.
     const isGivenUp = this.#stopRequest === "stop" && this.#keptFrames !== "always";
     return this.#stopRequest === "cancel" || isGivenUp ? { type: "cancelled" } : WORKER_STOPPED;
   }

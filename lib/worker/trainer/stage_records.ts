@@ -16,8 +16,8 @@ export async function recordedBytes({ records }: StageOrder): Promise<number> {
 }
 
 /**
- * Saves the frames of a failed stage, if it has any. It writes only to standard output, so that the
- * stage's own error stays the reason of the failure.
+ * Saves the frames that a stage predicted before it failed. It writes only to standard output, so that
+ * the stage's own error stays the reason of the failure.
  */
 export async function salvageFrames(stage: StageOrder, out: (line: string) => void): Promise<void> {
   const { executable, records } = stage;
