@@ -12,7 +12,7 @@ import { checkPaths } from "./path_check.ts";
 import type { ProbeLinkOptions } from "./probe_link.ts";
 import { checkServer } from "./server_check.ts";
 import { checkUdp } from "./udp_check.ts";
-import { healthOf, shortcutsOf, torchOf } from "./worker_check.ts";
+import { healthOf, shortcutsOf } from "./worker_check.ts";
 
 /**
  * Yields each finding as soon as it is known. Skips the checks that depend on a failed one.
@@ -66,7 +66,6 @@ export async function* diagnose(
   }
   yield healthOf(view);
   if (!view.alive) return;
-  yield* torchOf(view);
   yield* shortcutsOf(view);
   yield* checkPaths(view.peer_id, linked, options);
 }

@@ -66,18 +66,6 @@ export function healthOf(
   return { part: "worker", result: "ok", message: `${name} is ${status}: ${has}${of}` };
 }
 
-/** Reports a PyTorch that the check of a model's imports does not protect. */
-export function* torchOf({ peer_id, metadata }: WorkerView): Generator<Finding> {
-  const version = propertyOf(metadata, "unsafe_torch_version");
-  if (version === undefined) return;
-  yield {
-    part: "worker",
-    result: "warning",
-    message: `${workerName(peer_id)} has PyTorch ${version}, which a malicious model can attack`,
-    next: "ask the worker's owner to install its trainer again, and to keep the sandbox on",
-  };
-}
-
 /** Reports the shortcuts that the worker's self-test has turned off, or that its trainer does not get. */
 export function* shortcutsOf({ peer_id, metadata }: WorkerView): Generator<Finding> {
   const name = workerName(peer_id);

@@ -1,7 +1,7 @@
 /** Tests what `doctor` concludes from a worker's properties and disk report. */
 
 import { deepEqual, match } from "node:assert/strict";
-import { disksOf, healthOf, shortcutsOf, torchOf } from "../../lib/doctor/worker_check.ts";
+import { disksOf, healthOf, shortcutsOf } from "../../lib/doctor/worker_check.ts";
 import { mountLabelSchema } from "../../lib/protocol/job/mount.ts";
 import type { Metadata } from "../../lib/protocol/worker/worker.ts";
 import { view } from "../remote/run/waiting_room.ts";
@@ -43,15 +43,6 @@ Deno.test("doctor: a worker's free disk space and unreadable mounts", () => {
     "ok mounts: gpu can read videos in videos",
   ]);
   deepEqual(found(8e11, "is gone").slice(1), ["warning mounts: The mount `videos` on gpu is gone"]);
-});
-
-Deno.test("doctor: an unsafe PyTorch in any of a worker's trainers", () => {
-  const safe = { path: "sleap-nn", python: "python", version: "0.3.5" };
-  const found = (...others: { path: string; unsafeTorch: string }[]) =>
-    [...torchOf(view("gpu", having(trainerProperties([safe, ...others]))))]
-      .map(({ message }) => message);
-  deepEqual(found(), []);
-  match(found({ path: "other", unsafeTorch: "2.7.1+cu126" }).join(), /^gpu has PyTorch 2\.7\.1/);
 });
 
 Deno.test("doctor: the shortcuts that a worker's sleap-nn does not get", () => {

@@ -59,7 +59,6 @@ const PROGRAMS = {
   sleap_nn_version: ["version", "Its default sleap-nn"],
   sleap_nn_versions: ["list", "All its versions of sleap-nn, if it has several"],
   lacks_trainer_python: ["boolean", "It runs the default sleap-nn as a plain command"],
-  unsafe_torch_version: ["version", "A PyTorch of its trainers that a checkpoint can attack"],
   tried_runner: ["text", "The runner of its self-test"],
   is_trying_trainer: ["boolean", "The self-test is running"],
   trainer_device: ["text", "The device on which the self-test passed"],

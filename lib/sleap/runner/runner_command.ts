@@ -28,8 +28,6 @@ export interface InstalledProgram {
   readonly isFromSource?: boolean;
   /** Whether its environment is known to lack the package that loads `pretrained` backbones. */
   readonly lacksTransformers?: boolean;
-  /** The version of its PyTorch, if a checkpoint can attack that even as weights. */
-  readonly unsafeTorch?: string;
   /** Whether `sleap-rtc trainer install` installed it. */
   readonly isManaged?: boolean;
   /** The Python that runs it. A running worker lacks it only for a plain trainer. */

@@ -25,9 +25,7 @@ export function trainerProperties(trainers: readonly InstalledProgram[]): Proper
   const { version, python } = first;
   const versions = trainers.flatMap((one) => one.version ?? []).slice(0, VERSIONS_MAX);
   const untested = untestedShortcutsToReport(first);
-  const unsafeTorch = trainers.find((one) => one.unsafeTorch)?.unsafeTorch;
   return declaredProperties({
-    ...(unsafeTorch && { unsafe_torch_version: unsafeTorch }),
     ...(untested.length > 0 && { untested_shortcuts: untested }),
     ...(version && { sleap_nn_version: version }),
     ...(others.length > 0 && { sleap_nn_versions: versions }),

@@ -164,7 +164,7 @@ export function chooseTorchBuild(system: WheelSystem, cards: readonly CudaCard[]
   if (cards.some(({ capability }) => capability === JETSON_ORIN)) {
     return unsupported(
       "PyTorch's builds need JetPack 7.2 or newer on a Jetson Orin. Update JetPack, or install " +
-        "sleap-nn with NVIDIA's PyTorch for Jetson, and give its path with --sleap-nn.",
+        `sleap-nn with NVIDIA's PyTorch ${SAFE_TORCH} or newer, and give its path with --sleap-nn.`,
     );
   }
   const needed = Math.min(...fitting.map((build) => BUILDS[build].driverMin));

@@ -15,7 +15,7 @@ import {
 } from "../trainer/managed_trainers.ts";
 import { pythonOf } from "../trainer/trainer_python.ts";
 import { tryTrainer } from "../trainer/trainer_trial.ts";
-import { installedPackages } from "../trainer/trainer_version.ts";
+import { installedPackages, unsafeTorchOf } from "../trainer/trainer_version.ts";
 import { createTrainerEnvironment } from "./trainer_environment.ts";
 import { describeTrainerPlan, type TrainerPlan } from "./trainer_plan.ts";
 import { type StoreOptions, TrainerStore } from "./trainer_store.ts";
@@ -52,7 +52,7 @@ export async function installTrainer(
   const test = (folder: string) => selfTestFault(folder, plan, { ...options, store });
   const before = await find();
   try {
-    if (before !== undefined && suits(before, plan) && await isUnchanged(before)) {
+    if (before !== undefined && suits(before, plan) && await isUsable(before)) {
       const fault = await test(before.folder);
       if (fault === undefined) return { trainer: before, outcome: "kept" };
       report(`The installed sleap-nn ${plan.version} failed its self-test: ${fault}`);
@@ -95,8 +95,9 @@ function suits({ build }: ManagedTrainer, plan: TrainerPlan): boolean {
   return build === plan.build || plan.build === "cpu" && plan.hardware !== undefined;
 }
 
-/** Someone may have installed another version into it with pip. */
-async function isUnchanged({ program, version }: ManagedTrainer): Promise<boolean> {
+/** Someone may have installed another version into it with pip, and a worker refuses an unsafe PyTorch. */
+async function isUsable({ program, version }: ManagedTrainer): Promise<boolean> {
+  if (await unsafeTorchOf(program) !== undefined) return false;
   return (await installedPackages(program, sleapNn.name)).every((one) => one.version === version);
 }
 

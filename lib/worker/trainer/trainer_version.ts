@@ -3,6 +3,8 @@
 import { realpath } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileStamp } from "../../os/disk/file_stamp.ts";
+import { isAtLeast } from "../../sleap/runner/sleap_nn_version.ts";
+import { SAFE_TORCH } from "../core/torch_build.ts";
 
 /** The folders that hold Python packages, next to `bin` or `Scripts`. */
 const LIBRARIES = ["lib", "Lib", "lib64"];
@@ -33,7 +35,22 @@ export async function installedPackage(
   return others.every(({ version }) => version === first?.version) ? first : undefined;
 }
 
-/** Returns all its records there (Python Packaging, "Recording installed projects"). */
+/**
+ * Returns the version of the PyTorch in a program's environment, if a checkpoint can attack it.
+ *
+ * @param packageFolder The folder that the program imports sleap-nn from, if that is known.
+ */
+export async function unsafeTorchOf(
+  path: string,
+  packageFolder?: string,
+): Promise<string | undefined> {
+  const torches = packageFolder === undefined
+    ? await installedPackages(path, "torch")
+    : await packagesIn(packageFolder, "torch");
+  return torches.find(({ version }) => !isAtLeast(version, SAFE_TORCH))?.version;
+}
+
+/** Returns all records of a package in that environment (Python Packaging, "Recording installed projects"). */
 export async function installedPackages(path: string, name: string): Promise<InstalledPackage[]> {
   const environment = dirname(dirname(await realpath(path)));
   const found: InstalledPackage[] = [];

@@ -1,20 +1,16 @@
-/** Keeps the installations of sleap-nn that a worker may use: supported, and with a Python in reach. */
+/** Keeps the installations of sleap-nn that a worker may use: supported, safe, and with a Python in reach. */
 
 import { basename } from "node:path";
 import type { Log } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { Executables, InstalledProgram } from "../../sleap/runner/runner_command.ts";
 import { PLAIN_TRAINER_VARIABLE } from "../../sleap/runner/sleap_nn_program.ts";
-import {
-  compareVersions,
-  isSupported,
-  OLDEST_SUPPORTED,
-} from "../../sleap/runner/sleap_nn_version.ts";
+import { isSupported, OLDEST_SUPPORTED } from "../../sleap/runner/sleap_nn_version.ts";
 import { rankInstallations } from "../../sleap/runner/trainer_choice.ts";
 import { SAFE_TORCH } from "../core/torch_build.ts";
 import { type LaunchOptions, launchTrainer } from "./trainer_launch.ts";
 import { programHead } from "./trainer_python.ts";
-import { installedPackages, packagesIn } from "./trainer_version.ts";
+import { unsafeTorchOf } from "./trainer_version.ts";
 import { unwrapTrainer } from "./wrapper_script.ts";
 
 const INSTALL_ADVICE = "Run `sleap-rtc trainer install`, and start the worker without --sleap-nn.";
@@ -49,8 +45,9 @@ export async function usableTrainers(
   for (const found of [...Object.values(programs), ...otherTrainers]) {
     const verdict = await examine(found, { ...options, log, mayBePlain });
     if (search.signal.aborted) return undefined;
-    if ("refusal" in verdict) refusals.push(verdict.refusal);
-    else usable.push(await withUnsafeTorch(verdict.trainer));
+    const checked = "refusal" in verdict ? verdict : await judgeTorch(verdict.trainer);
+    if ("refusal" in checked) refusals.push(checked.refusal);
+    else usable.push(checked.trainer);
   }
   if (usable.length === 0 && refusals.length > 0) throw new UsageError(refusals.join(" "));
   for (const refusal of refusals) log.write("warning", `One trainer gets no jobs. ${refusal}`);
@@ -94,14 +91,14 @@ async function examine(
   return judgeVersion({ ...found, ...isReported && { version, isVersionReported: true } }, true);
 }
 
-async function withUnsafeTorch(trainer: InstalledProgram): Promise<InstalledProgram> {
+async function judgeTorch(trainer: InstalledProgram): Promise<Verdict> {
   const { path, packageFolder, python } = trainer;
-  if (python === undefined) return trainer;
-  const torches = packageFolder === undefined
-    ? await installedPackages(path, "torch")
-    : await packagesIn(packageFolder, "torch");
-  const unsafe = torches.find(({ version }) => compareVersions(version, SAFE_TORCH) < 0);
-  return unsafe === undefined ? trainer : { ...trainer, unsafeTorch: unsafe.version };
+  const unsafe = python === undefined ? undefined : await unsafeTorchOf(path, packageFolder);
+  if (unsafe === undefined) return { trainer };
+  return {
+    refusal: `${path} uses PyTorch ${unsafe}, which a malicious model can attack. A worker needs ` +
+      `PyTorch ${SAFE_TORCH} or newer. ${INSTALL_ADVICE}`,
+  };
 }
 
 function judgeVersion(trainer: InstalledProgram, mayBeUnknown: boolean): Verdict {

@@ -190,6 +190,12 @@ test("one that pip has changed to another version is replaced", async ({ install
   equal((await install()).outcome, "replaced");
 });
 
+test("one with a PyTorch that workers refuse is replaced", async ({ install }) => {
+  const { trainer } = await install();
+  await Deno.mkdir(join(trainer.folder, "lib/python3.13/site-packages/torch-2.7.1.dist-info"));
+  equal((await install()).outcome, "replaced");
+});
+
 test("uv gets pip's index, but not the user's choice of build", async ({ install }) => {
   const check = '[ "$UV_DEFAULT_INDEX,$UV_TORCH_BACKEND" = "https://mirror.test/s," ] || exit 1';
   const variables = { PIP_INDEX_URL: "https://mirror.test/s", UV_TORCH_BACKEND: "auto" };

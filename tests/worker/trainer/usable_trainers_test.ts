@@ -99,10 +99,14 @@ Deno.test("a sleap-nn before 0.3.5 is refused, or left out beside a newer one", 
     match(warnings.join(), /is sleap-nn 0\.3\.4, but/);
   }));
 
-Deno.test("a PyTorch before 2.10 is noted", () =>
+Deno.test("a PyTorch before 2.10 is refused, or left out beside a newer one", () =>
   withFolder(async (folder) => {
-    const trainer = await found(folder, "0.3.5", "2.7.1");
-    deepEqual((await use([trainer])).trainers, [{ ...trainer, unsafeTorch: "2.7.1" }]);
+    const unsafe = await found(folder, "0.3.6", "2.9.1+cu126");
+    const safe = await found(folder, "0.3.5", "2.10.0");
+    await rejects(use([unsafe]), refusal(/PyTorch 2\.9\.1.*trainer install/));
+    const { trainers, warnings } = await use([unsafe, safe]);
+    deepEqual(trainers, [safe]);
+    match(warnings.join(), /gets no jobs.*PyTorch 2\.9\.1/);
   }));
 
 Deno.test({
