@@ -221,6 +221,12 @@ function inFrameOrder(names: readonly string[], given: string): readonly string[
   const order = orderPictures(names);
   if (order.type === "ordered") return order.names;
   const examples = someNames(order.examples);
+  if (order.type === "uncounted") {
+    throw new InputRefused(
+      `${given} may have one image each of several series, such as cameras: ${examples}. Move each ` +
+        "series to a folder of its own, or name the frames of one video frame1, frame2 and so on.",
+    );
+  }
   const problem = order.type === "mixed"
     ? `mixes several series of images, which start with ${examples}`
     : `has images whose names do not give one certain order, such as ${examples}`;

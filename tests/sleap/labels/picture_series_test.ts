@@ -19,6 +19,13 @@ const ORDERED: Record<string, string> = {
   "a hyphen": "frame-1.png frame-2.png frame-10.png",
   "dates": "2025-12-31.png 2026-01-01.png 2026-02-01.png",
   "twelve hours": "2026-01-01_12.59.59_PM.png 2026-01-01_1.00.00_PM.png",
+  "a start and a counter": "2027-01-10_12-00-01_000123.png 2027-01-10_12-00-01_000124.png",
+  "a camera and a counter": "cam1_0.png cam1_1.png",
+  "a trial and a counter": "3_1.png 3_2.png",
+  "a counter and a camera": "0_cam1.png 1_cam1.png",
+  "a frame and another number": "frame1_0.png frame2_0.png",
+  "a padded counter and another number": "DSC0001_1.jpg DSC0002_1.jpg",
+  "a counter and a size": "1_640x480.png 2_640x480.png",
   "one picture": "arena.png",
   "stills": "2_rat.png 10_mouse.jpg arena.png",
 };
@@ -43,6 +50,22 @@ const MIXED: Record<string, [names: string, examples: string]> = {
 for (const [title, [names, examples]] of Object.entries(MIXED)) {
   Deno.test(`pictures are no single video: ${title}`, () => {
     deepEqual(orderPictures(names.split(" ")), { type: "mixed", examples: examples.split(" ") });
+  });
+}
+
+const UNCOUNTED: Record<string, string> = {
+  "a camera before the frame": "cam1_0 cam2_0",
+  "a camera after the frame": "0_cam_1 0_cam_2",
+  "a named frame": "frame7_1 frame7_2",
+  "two plain numbers": "1_0 2_0 3_0",
+  "two padded numbers": "well0001_0000 well0002_0000",
+  "one moment": "cam1_2027-01-10_12-00-01 cam2_2027-01-10_12-00-01",
+};
+
+for (const [title, text] of Object.entries(UNCOUNTED)) {
+  Deno.test(`pictures may be one of each series: ${title}`, () => {
+    const names = text.split(" ").map((name) => `${name}.png`);
+    deepEqual(orderPictures(names), { type: "uncounted", examples: names });
   });
 }
 

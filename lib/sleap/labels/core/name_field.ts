@@ -15,6 +15,15 @@ const TIME_LABEL = /(?:^|[^a-z])(?:t|ts|time|timestamp)[-_=]?$/;
 const TIME_UNIT = /^[ _]?(?:[mun]?s|sec)(?![a-z\d])/;
 /** A hyphen that separates nothing may be a minus sign. */
 const SIGN = /(?:^|[-_ =(])-$/;
+/** The words that introduce a frame's number. */
+const FRAME_LABEL =
+  /(?:frame|image|img|picture|pic|photo|(?:^|[^a-z])(?:f|fr|im|t|time))[-_ =.#]*$/;
+const ANY_LABEL = /\p{L}[-_ =.#]*$/u;
+/** Only frames are expected in thousands, and padded for that. */
+const PADDED_FOR_FRAMES = /^0\d{3,}$/;
+
+/** How strongly the text around a number suggests that it counts frames. */
+const FRAME_HINT = { otherWord: 0, time: 1, noWord: 2, frameWord: 3 } as const;
 
 /** Numbers that order a name, the most significant first. */
 type Key = readonly bigint[];
@@ -26,6 +35,12 @@ export interface NameField {
   readonly keys: readonly Key[];
   /** Whether another plausible reading gives another order. */
   readonly isAmbiguous: boolean;
+}
+
+/** A field of the names, whether it varies or not. */
+interface PlacedField extends NameField {
+  /** The column that it begins with. */
+  readonly first: Column;
 }
 
 /** The digits at one place of every name, and the text around them. */
@@ -42,6 +57,39 @@ interface Reading extends NameField {
 
 /** Returns the fields that vary. The names must be in lower case, and equal but for their numbers. */
 export function varyingFields(names: readonly string[]): NameField[] {
+  return fieldsOf(names).filter(varies);
+}
+
+/**
+ * Returns whether the only number that varies may count cameras or wells, while a constant one is the
+ * frame's, as in `cam1_0` and `cam2_0`. Of two numbers that look alike, the frame's usually comes last.
+ */
+export function mayCountSeries(names: readonly string[]): boolean {
+  const fields = fieldsOf(names);
+  const [counter, ...others] = fields.filter(varies);
+  if (counter === undefined || counter.isTime || others.length > 0) return false;
+  const hint = frameHint(counter);
+  const isPadded = ({ first, isTime }: PlacedField) =>
+    !isTime && first.digits.some((text) => PADDED_FOR_FRAMES.test(text));
+  return fields.some((rival, at) => {
+    if (rival === counter || isPadded(counter) && !isPadded(rival)) return false;
+    const isTie = frameHint(rival) === hint && hint !== FRAME_HINT.otherWord;
+    return isTie ? at > fields.indexOf(counter) : frameHint(rival) > hint;
+  });
+}
+
+function frameHint({ isTime, first: { before, after } }: PlacedField): number {
+  if (isTime) return FRAME_HINT.time;
+  if (FRAME_LABEL.test(before)) return FRAME_HINT.frameWord;
+  // A letter after the number makes it a quantity, such as `30fps`.
+  return ANY_LABEL.test(before) || /^\p{L}/u.test(after) ? FRAME_HINT.otherWord : FRAME_HINT.noWord;
+}
+
+function varies({ keys }: NameField): boolean {
+  return new Set(keys.map(String)).size > 1;
+}
+
+function fieldsOf(names: readonly string[]): PlacedField[] {
   const texts = names[0]?.split(/\d+/) ?? [];
   const rows = names.map((name) => name.match(/\d+/g) ?? []);
   const columns = texts.slice(1).map((after, at) => ({
@@ -49,7 +97,7 @@ export function varyingFields(names: readonly string[]): NameField[] {
     digits: rows.map((row) => row[at] ?? ""),
     after,
   }));
-  const fields: NameField[] = [];
+  const fields: PlacedField[] = [];
   for (let [first] = columns; first !== undefined; [first] = columns) {
     const whole = readDate(columns) ?? readClock(columns, "alone") ?? readNumber(first);
     const field = withFraction(whole, first, columns[whole.width]);
@@ -57,8 +105,7 @@ export function varyingFields(names: readonly string[]): NameField[] {
     const isSigned = SIGN.test(first.before) &&
       (first.before !== "-" || columns.length === texts.length - 1);
     columns.splice(0, field.width);
-    if (new Set(field.keys.map(String)).size === 1) continue;
-    fields.push({ ...field, isAmbiguous: field.isAmbiguous || isSigned });
+    fields.push({ ...field, first, isAmbiguous: field.isAmbiguous || isSigned });
   }
   return fields;
 }

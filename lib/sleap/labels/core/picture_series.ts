@@ -1,6 +1,6 @@
 /** Puts the pictures of a folder in the order of their numbers, if they are the frames of one video. */
 
-import { compareKeys, type NameField, varyingFields } from "./name_field.ts";
+import { compareKeys, mayCountSeries, type NameField, varyingFields } from "./name_field.ts";
 
 const NATURALLY = new Intl.Collator("en", { numeric: true });
 
@@ -8,6 +8,8 @@ export type PictureOrder =
   | { readonly type: "ordered"; readonly names: readonly string[] }
   /** The names differ in more than numbers. `examples` has the first name of each series. */
   | { readonly type: "mixed"; readonly examples: readonly string[] }
+  /** Each picture may be a series of its own. `examples` has all names. */
+  | { readonly type: "uncounted"; readonly examples: readonly string[] }
   /** The numbers may belong to several series, or allow several orders. */
   | { readonly type: "unclear"; readonly examples: readonly string[] };
 
@@ -41,6 +43,7 @@ function orderSeries(names: readonly string[]): PictureOrder {
   if (counters.length > 1 || fields.some(({ isAmbiguous }) => isAmbiguous)) {
     return { type: "unclear", examples: [...names.slice(0, 1), ...names.slice(-1)] };
   }
+  if (mayCountSeries(names.map(folded))) return { type: "uncounted", examples: names };
   const stepIn = ({ keys }: NameField, from: number, to: number) =>
     compareKeys(keys[to] ?? [], keys[from] ?? []);
   // Pictures may share a time, but a counter that repeats is that of a camera or a trial.
