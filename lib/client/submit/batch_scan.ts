@@ -11,6 +11,7 @@ import { wasStopped } from "../../keeper/core/job_summary.ts";
 import { fetchedRun, isClosedTask, keepersOf, taskState } from "../../keeper/core/task_record.ts";
 import { settledJobs } from "../../keeper/settled_jobs.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
+import { probeSync } from "../../os/disk/probe.ts";
 import { isMisnamed } from "../../os/misnamed_file.ts";
 import { parentJobId, TASKS_MAX } from "../../protocol/job/task.ts";
 import { type BatchPlan, prepareInput } from "../../planning/job_plan.ts";
@@ -39,11 +40,48 @@ export async function scanBatch(
   plan: BatchPlan,
   connection: RoomConnection,
 ): Promise<readonly BatchVideo[]> {
-  const { resume } = plan.description;
-  const videos = await scanFiles(plan, connection);
-  if (videos.every(({ found, earlier }) => found || !earlier) && !resume) {
-    return requireNewBatch(videos);
+  const records = new SeenRecords();
+  const videos = await scanVideos(plan, connection, records);
+  // Results that arrive during the scan are neither found nor pending, and would be tracked again.
+  const hasArrivals = videos.some(({ file, found, earlier }) =>
+    !found && !earlier && records.hasChanged(file)
+  );
+  if (hasArrivals) return await scanBatch(plan, connection);
+  return plan.description.resume ? videos : requireNewBatch(videos);
+}
+
+/** Remembers each video's provenance record as the scan saw it. Every download writes a new one. */
+class SeenRecords {
+  readonly #seen = new Map<string, { readonly find: () => string; readonly version: string }>();
+
+  /** @param find Returns the record's path, which changes if results arrive beside proofread ones. */
+  add(video: string, find: () => string): void {
+    this.#seen.set(video, { find, version: versionOf(find()) });
   }
+
+  hasChanged(video: string): boolean {
+    const seen = this.#seen.get(video);
+    return seen !== undefined && versionOf(seen.find()) !== seen.version;
+  }
+}
+
+/** A stamp would not do, because a file that was just written has none. */
+function versionOf(path: string): string {
+  const found = probeSync(path);
+  if (found.state !== "present") return found.state;
+  const { size, mtime, ino } = found.value;
+  return [path, size, mtime?.getTime(), ino].join();
+}
+
+/** Returns the videos, each with its earlier task if the room still works on it or has its results. */
+async function scanVideos(
+  plan: BatchPlan,
+  connection: RoomConnection,
+  records: SeenRecords,
+): Promise<readonly BatchVideo[]> {
+  const { resume } = plan.description;
+  const videos = await scanFiles(plan, connection, records);
+  if (videos.every(({ found, earlier }) => found || !earlier) && !resume) return videos;
   // Subscribing to an interrupted batch also closes it, so include batches whose videos are all done.
   const submitted = videos.flatMap(({ found, earlier }) =>
     earlier && (resume || !found) ? { found, id: earlier.id } : []
@@ -55,13 +93,13 @@ export async function scanBatch(
   if (ids.length > 0) await subscribeToJobs(ids, context, { drives: resume });
   const hasNewFiles = resume && await downloadStopped(ids, context);
   const scanned: BatchVideo[] = [];
-  for (const video of hasNewFiles ? await scanFiles(plan, connection) : videos) {
+  for (const video of hasNewFiles ? await scanFiles(plan, connection, records) : videos) {
     const { found, earlier } = video;
     const isKept = !found && earlier !== undefined &&
       await isPending(earlier.id, resume && !plan.tracking.isExportOnly, context);
     scanned.push(isKept ? video : { ...video, earlier: undefined });
   }
-  return resume ? scanned : requireNewBatch(scanned);
+  return scanned;
 }
 
 /**
@@ -88,6 +126,7 @@ export async function firstUsable(
 async function scanFiles(
   plan: BatchPlan,
   { store, options }: RoomConnection,
+  records: SeenRecords,
 ): Promise<BatchVideo[]> {
   const { description, files, subfolders, context } = plan;
   const { room, signal } = options;
@@ -122,7 +161,10 @@ async function scanFiles(
   const finished: FinishedVideo[] = [];
   const report = (progress: string) => context.tell(`Looking for predictions: ${progress}`);
   for await (const [index, file] of withScanProgress(files, signal, report)) {
-    const place = exportPlaces[index] ?? latestPlace(new VideoPlace(stems[index] ?? file), taken);
+    const findPlace = () =>
+      exportPlaces[index] ?? latestPlace(new VideoPlace(stems[index] ?? file), taken);
+    records.add(file, () => findPlace().record);
+    const place = findPlace();
     if (skipped.has(place.stem)) continue;
     const { predictions } = place;
     const corrected = superseded?.get(predictions);

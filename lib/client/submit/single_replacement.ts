@@ -27,6 +27,14 @@ export interface SingleReplacement {
   readonly continues?: JobId;
 }
 
+/** The task that the same command has submitted before. */
+interface RepeatedTask {
+  readonly jobId: JobId;
+  readonly taskId: JobId;
+  /** Whether its results are still to come. */
+  readonly isPending: boolean;
+}
+
 /**
  * @param isResumed Whether the output folder may have partial results.
  * @throws {UsageError} If another job still tracks the video, or the repeated command's results were edited.
@@ -44,23 +52,40 @@ export async function prepareReplacement(
   const destination = hasOwnFolder
     ? { folder }
     : { folder: resolve(folder, "predictions"), parent: folder };
-  const found = await findEarlierTrackings([destination], store.predictions, signal);
-  const trackings = found.get(video) ?? [];
   // The earlier results stay in the folder until the new ones arrive, so it is not the job's own.
   const request = { ...given, layout: given.layout ?? [{ from: "", to: "" }] };
+  // The job's state comes first. A scan before it could miss results that arrive in between.
   const last = await lastSingleSubmission(video, connection, tell);
-  const continues = last && await continuedJob(last, { request, trackings }, connection);
-  if (continues !== undefined) return { request, continues };
+  const repeated = last && await repeatedTask(last, request, connection);
+  if (repeated?.isPending) return { request, continues: repeated.jobId };
+  const found = await findEarlierTrackings([destination], store.predictions, signal);
+  const trackings = found.get(video) ?? [];
+  const own = trackings.find(({ run }) => run && jobOfRunId(run) === repeated?.taskId);
+  if (repeated !== undefined && own !== undefined) {
+    const { taskId } = repeated;
+    if (await store.tasks.results(taskId) !== undefined) return { request, continues: taskId };
+    throw new UsageError(
+      `${
+        shownPath(video)
+      } was already tracked with this model and these options. Its predictions ` +
+        `are in ${shownPath(own.predictions)}. To track it once more, remove --replace.`,
+    );
+  }
   const hasEarlier = trackings.some(({ predictions }) => dirname(predictions) === folder);
   if (hasOwnFolder && !hasEarlier && !isResumed) await requireEmpty(folder);
   return { request, trackings };
 }
 
-async function continuedJob(
+/**
+ * Returns the last job's task if the same command has submitted it, unless it failed or was stopped.
+ *
+ * @throws {UsageError} If another command has submitted it, and its results have not arrived.
+ */
+async function repeatedTask(
   last: Submission,
-  { request, trackings }: { request: JobRequest; trackings: readonly EarlierTracking[] },
+  request: JobRequest,
   connection: RoomConnection,
-): Promise<JobId | undefined> {
+): Promise<RepeatedTask | undefined> {
   // The last task of a job in shards is their merge.
   const entry = last.tasks.at(-1);
   if (entry === undefined) return undefined;
@@ -76,20 +101,13 @@ async function continuedJob(
   const isRepeated = replacingSchema.safeParse(last.description).success &&
     entry.output_folder === resolve(request.outputFolder) && entry.request_facts !== undefined &&
     !await new RequestComparison().difference(entry.request_facts, request.original ?? request);
+  const isPending = state === "queued" || state === "running" || download === "due" ||
+    download === "partial";
+  if (isRepeated) return { jobId: last.job_id, taskId: entry.id, isPending };
+  if (!isPending) return undefined;
   const video = shownPath(entry.package);
-  if (state === "queued" || state === "running" || download === "due" || download === "partial") {
-    if (isRepeated) return last.job_id;
-    throw new UsageError(
-      `The predictions of ${last.job_id} for ${video} have not arrived yet, so they cannot be replaced. ` +
-        `Run \`sleap-rtc follow ${last.job_id}\` or cancel that job, and repeat this command.`,
-    );
-  }
-  const own = trackings.find(({ run }) => run && jobOfRunId(run) === entry.id);
-  if (!isRepeated || own === undefined) return undefined;
-  if (await store.tasks.results(entry.id) !== undefined) return entry.id;
   throw new UsageError(
-    `${video} was already tracked with this model and these options. Its predictions are in ${
-      shownPath(own.predictions)
-    }. To track it once more, remove --replace.`,
+    `The predictions of ${last.job_id} for ${video} have not arrived yet, so they cannot be replaced. ` +
+      `Run \`sleap-rtc follow ${last.job_id}\` or cancel that job, and repeat this command.`,
   );
 }

@@ -1,6 +1,7 @@
 /** Tests that a resumed batch reads only what has changed, and notices every change. */
 
 import { deepEqual, equal, fail, match, ok, rejects } from "node:assert/strict";
+import { renameSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { RoomConnection } from "../../../lib/client/connection/job_context.ts";
@@ -8,6 +9,8 @@ import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts
 import { describeJob } from "../../../lib/api/public_options.ts";
 import { lockBatch } from "../../../lib/client/submit/batch_lock.ts";
 import { scanBatch } from "../../../lib/client/submit/batch_scan.ts";
+import { prepareReplacement } from "../../../lib/client/submit/single_replacement.ts";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { addMs } from "../../../lib/base/time.ts";
 import { describeInputs } from "../../../lib/remote/run/job_request.ts";
 import { describeRequest } from "../../../lib/remote/run/request_info.ts";
@@ -26,6 +29,8 @@ import { posesOf, writeTables } from "../../sleap/labels/label_tables.ts";
 import { until, withFolder } from "../../support/condition.ts";
 import { agedFiles, filesRead, spyOn } from "../../support/file_reads.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
+
+const JOB = jobIdSchema.parse("job-abcdefghijkl");
 
 /** A study whose videos `a` and `b` were tracked by a release without a cache. */
 async function studyIn(folder: string, signaling: SignalingLab) {
@@ -78,7 +83,7 @@ async function studyIn(folder: string, signaling: SignalingLab) {
       `${path}.provenance.json`,
       JSON.stringify({
         format: 1,
-        job_id: "job-abcdefghijkl",
+        job_id: JOB,
         worker: { id: "gpu" },
         request: await describeRequest(request, await describeInputs(request)),
         results: [{ path: basename(path), ...await digestFile(path) }],
@@ -105,7 +110,41 @@ async function studyIn(folder: string, signaling: SignalingLab) {
     return { animals, read: [...new Set([...opened.flat(), ...read])] };
   };
   const lock = async (flags = {}) => await lockBatch(await planOf(flags), options);
-  return { at, lock, jobsFolder: options.jobsFolder, notes, predictionsOf, predict, scan };
+  /** Repeats the `track b.mp4 --replace` that has made the predictions. */
+  const repeatSingle = async (onStateRead: () => void) => {
+    const plan = await planOf();
+    const video = at("day/b.mp4");
+    const outputFolder = at("day/predictions");
+    await using job = await prepareInput(plan, video);
+    const request = buildRequest(plan.description, job, { ...context, outputFolder });
+    const request_facts = await describeRequest(request, await describeInputs(request));
+    await using connection = new RoomConnection(options);
+    const header = { version: 1, run_name: "", submitted_at_ms: 1, is_batch: false } as const;
+    connection.store.addTask(
+      { ...header, job_id: JOB, room_id: options.room.roomId, description: { replace: true } },
+      { id: JOB, name: video, package: video, output_folder: outputFolder, request_facts },
+    );
+    using _read = spyOn(connection.store.tasks, "read", onStateRead);
+    return await prepareReplacement(request, connection, { isResumed: true, tell: context.tell });
+  };
+  /** Takes the results of `b` away, and returns a function that brings them back once. */
+  const delayResults = () => {
+    const due = [predictionsOf("b"), `${predictionsOf("b")}.provenance.json`];
+    const away = (path: string) => at(`${basename(path)}.away`);
+    for (const path of due) renameSync(path, away(path));
+    return () => due.splice(0).forEach((path) => renameSync(away(path), path));
+  };
+  return {
+    delayResults,
+    repeatSingle,
+    at,
+    lock,
+    jobsFolder: options.jobsFolder,
+    notes,
+    predictionsOf,
+    predict,
+    scan,
+  };
 }
 
 function test(what: string, body: (study: Awaited<ReturnType<typeof studyIn>>) => Promise<void>) {
@@ -191,6 +230,15 @@ test("--replace refuses the predictions of another video, and inputs that are no
   const files = ["a", "b"].map(predictionsOf);
   await rejects(scan({ replace: true, files }), /--replace tracks video files again/);
   await rejects(scan({ replace: true, files, models: [], exports: ["csv"] }), /Remove --replace/);
+});
+
+test("predictions that arrive during the scan are not tracked again", async (study) => {
+  using _download = spyOn(ForeignLabels.prototype, "countPredictions", study.delayResults());
+  deepEqual((await study.scan({ resume: false, replace: true })).animals, [1, 1]);
+});
+
+test("a repeated --replace of one video sees results that have just arrived", async (study) => {
+  await rejects(study.repeatSingle(study.delayResults()), /already tracked with this model/);
 });
 
 test("a long scan reports its progress", async ({ scan, notes }) => {
