@@ -22,7 +22,7 @@ import type { StudyState } from "../study/study_state.ts";
 import { changeFolderRecord } from "../study/study_upkeep.ts";
 import { unreadableText, versionProblem } from "../study/study_warnings.ts";
 import { hasSeekNumbers } from "./core/prediction_request.ts";
-import { droppedFramesReason, frameNumbers } from "./frame_numbers.ts";
+import { droppedFramesReason, frameNumbers, hasEvenSavedTimes } from "./frame_numbers.ts";
 import { findMovedVideos } from "./moved_videos.ts";
 import { requestOf } from "./prediction_origin.ts";
 
@@ -163,6 +163,11 @@ export class CopyWriter implements AsyncDisposable {
     };
   }
 
+  async #hasEvenSavedTimes(predictions: string): Promise<boolean> {
+    const { scan } = await this.#study.around(dirname(predictions));
+    return await hasEvenSavedTimes(await this.#study.video(predictions), scan.home);
+  }
+
   /** Keeps a copy that has appeared meanwhile. */
   #write(
     { source, predictions, file }: Record<"source" | "predictions" | "file", string>,
@@ -177,14 +182,16 @@ export class CopyWriter implements AsyncDisposable {
       const request = await requestOf(predictions);
       const moved = await findMovedVideos(source, request, labels);
       const videos = await labels.addSuggestions({ copy, source, frames, moved });
-      for (const { video, videoIndex, figures } of rows) {
+      for (const { video, videoIndex } of rows) {
         const path = videos[videoIndex ?? 0];
         if (!path || hasSeekNumbers(video, request)) continue;
-        const isShort = figures !== undefined && figures.framesRead < (figures.framesExpected ?? 0);
-        const numbers = await frameNumbers(resolve(dirname(source), path), isShort);
-        if (numbers.type === "same" || numbers.type === "absent") continue;
+        const numbers = await frameNumbers(resolve(dirname(source), path));
+        if (numbers.type === "same") continue;
+        // A study saves the times of one video for each recording.
+        const mayBeSaved = numbers.type === "absent" && videos.length === 1;
+        if (mayBeSaved && await this.#hasEvenSavedTimes(predictions)) continue;
         // The copy is exported in place of the predictions, so its frames must keep their numbers.
-        const reason = numbers.type === "unknown" ? numbers.reason : droppedFramesReason(path);
+        const reason = numbers.type === "shifted" ? droppedFramesReason(path) : numbers.reason;
         return { type: "left_out", reason } as const;
       }
       const { sha256 } = await digestFile(copy);

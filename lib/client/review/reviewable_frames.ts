@@ -1,8 +1,6 @@
 /** Numbers a review's candidates as SLEAP does, and removes those that the model was trained on. */
 
 import { dirname, resolve } from "node:path";
-import { z } from "zod";
-import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { count } from "../../text/amount.ts";
 import type { RequestInfo } from "../../results/provenance.ts";
 import { PictureIndex } from "../../sleap/labels/data_set/core/picture_index.ts";
@@ -22,8 +20,6 @@ import {
   trainingLabels,
 } from "./prediction_origin.ts";
 import { droppedFramesReason, frameNumbers } from "./frame_numbers.ts";
-
-const entrySchema = z.object({ backend: z.object({ shape: z.tuple([z.int()], z.unknown()) }) });
 
 /** A predictions file, with the quality of each of its videos. */
 export interface ReviewedFile extends ReviewSource {
@@ -55,15 +51,8 @@ export async function reviewableFrames(
       if (video === undefined) continue;
       const { figures, flags = [] } = source.rows.find(({ videoIndex }) => videoIndex === index) ??
         {};
-      const claimed = request?.options["frames"] === undefined
-        ? claimedFrames(video.entry)
-        : undefined;
-      const expected = Math.max(claimed ?? 0, figures?.framesExpected ?? 0);
-      const isShort = figures !== undefined && figures.framesRead < expected;
       const local = resolve(dirname(source.file), video.path);
-      const numbers = hasSeekNumbers(input, request)
-        ? undefined
-        : await frameNumbers(local, isShort);
+      const numbers = hasSeekNumbers(input, request) ? undefined : await frameNumbers(local);
       if (numbers?.type === "shifted" && !countsFrames(input, request)) {
         unknown.push(droppedFramesReason(local));
         continue;
@@ -105,12 +94,6 @@ export async function reviewableFrames(
       return picture === undefined || known.matches(picture).length === 0;
     })
   );
-}
-
-/** Returns the length in a video's header, which may also count dropped frames. */
-function claimedFrames(entry: string): number | undefined {
-  const decoded = decodeJson(entry, entrySchema);
-  return decoded.ok ? decoded.value.backend.shape[0] : undefined;
 }
 
 async function readLabelled({ paths, unreadable }: TrainingLabels, warnings: string[]) {

@@ -4,13 +4,11 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { parse } from "csv-parse/sync";
 import { asText, csvCell, isFormula, nameCell } from "../../text/csv.ts";
+import type { FrameTimes } from "../study/saved_times.ts";
 
 const FRAME_COLUMN = "frame_idx";
 /** The first column, and the only one that holds text. */
 const TRACK_COLUMN = "track";
-
-/** Returns the time of a frame, in seconds since the first, or NaN if it has none. */
-export type FrameTimes = (frame: number) => number;
 
 /** The table of one recording. */
 export interface TimedTable {

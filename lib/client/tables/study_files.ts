@@ -11,6 +11,7 @@ import { replaceText, withStagingFile } from "../../results/staging_file.ts";
 import { OLD_TABLES_RECORD } from "../study/compat/old_records.ts";
 import { COMBINED_NAME, INDEX_NAME, tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
 import type { StudyLedger } from "../study/core/ledger.ts";
+import { frameTimesOf } from "../study/saved_times.ts";
 import type { StudyDisk } from "../study/study_disk.ts";
 import type { SavedLedger } from "../study/study_scan.ts";
 import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
@@ -73,7 +74,6 @@ export class StudyFiles {
     signal: AbortSignal,
   ): Promise<boolean> {
     const { writeCombinedTable } = await import("./combined_table.ts");
-    const { frameTimesOf } = await import("./video_clock.ts");
     const path = join(this.#home, COMBINED_NAME);
     const tables = parts.map(({ name, clock }) => ({
       name,

@@ -2,20 +2,16 @@
 
 import { join } from "node:path";
 import { present, type ReadResult } from "../../base/read_result.ts";
-import { badInput } from "../../base/usage_error.ts";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { unknownAfter } from "../../os/disk/probe.ts";
-import { unlessMissing } from "../../os/folder_content.ts";
 import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
-import { shownPath } from "../../os/shown_path.ts";
 import {
   type FrameTimeline,
   parseVideoTimeline,
 } from "../../sleap/labels/videos/frame_timeline.ts";
 import { TABLES_WORK } from "../study/core/file_names.ts";
 import type { VideoClock } from "../study/core/ledger.ts";
-import type { FrameTimes } from "./combined_table.ts";
+import { timesName } from "../study/saved_times.ts";
 import { newDraftPath } from "./work_folder.ts";
 
 /** Times that differ by less follow from the rate. The combined table has microseconds. */
@@ -59,20 +55,4 @@ function certainTimes(
       ? time
       : NaN;
   });
-}
-
-/** @throws {UsageError} If the saved timestamps are damaged. */
-export async function frameTimesOf(clock: VideoClock, home: string): Promise<FrameTimes> {
-  if (clock.times === undefined) return (frame) => frame < clock.frames ? frame / clock.rate : NaN;
-  const path = join(home, TABLES_WORK, clock.times);
-  const bytes = await unlessMissing(Deno.readFile(path));
-  if (bytes === undefined || timesName(bytes) !== clock.times) {
-    throw badInput(`${shownPath(path)} is damaged. Delete it, and export again.`);
-  }
-  const times = new Float64Array(bytes.slice().buffer);
-  return (frame) => times[frame] ?? NaN;
-}
-
-function timesName(bytes: Uint8Array): string {
-  return `${sha256OfBytes(bytes).slice(0, 32)}.times`;
 }

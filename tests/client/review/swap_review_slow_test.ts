@@ -1,7 +1,7 @@
 /** Tests the copies that `review --swaps` writes. */
 
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts";
 import { reviewSwaps } from "../../../lib/client/review/swap_review.ts";
@@ -12,7 +12,7 @@ import { fixture } from "../../fixtures/fixture.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
-import { edit, Laptop, posesIn, savePoses, write } from "../study/study_scene.ts";
+import { edit, Laptop, posesIn, savePoses, videoNamed, write } from "../study/study_scene.ts";
 
 function row(predictions: string, possibleSwaps?: PossibleSwap[]): VideoQuality {
   const rest = { figures: undefined, unmeasured: undefined, severity: 0, flags: [], videoIndex: 0 };
@@ -41,7 +41,9 @@ Deno.test("a growing study gets one copy of each video, and none is replaced", (
     const output = join(folder, "proofread");
     const source = (day: string) => join(folder, day, "predictions/a.predictions.slp");
     for (const day of ["study/day1", "study/day2", "other"]) {
-      savePoses(source(day), { video: basename(day), edits: [] });
+      const video = basename(day);
+      const path = write(join(folder, `videos/${video}.mp4`), videoNamed(video));
+      savePoses(source(day), { video, edits: [], path });
     }
     const copied = async (...days: string[]) =>
       (await review(output, ...days.map((day) => row(source(day), [])))).copies
@@ -61,13 +63,14 @@ Deno.test("a review of swaps refuses what it cannot do, and names what it leaves
     const damaged = join(folder, "damaged.slp");
     await Deno.writeTextFile(damaged, "text");
     await Deno.copyFile(fixture("predictions.slp"), join(folder, "good.slp"));
+    write(join(folder, "videos/arena.mp4"), videoNamed("arena"));
     const rows = [row(join(folder, "good.slp"), []), row(damaged, [])];
     await rejects(review(output, row(damaged)), /not searched/);
     await rejects(review(`${output}.slp`, ...rows), /2 predictions files.* folder/);
     await rejects(review(damaged, ...rows), /already exists/);
     await rejects(review(folder, ...rows), /contains the predictions themselves/);
     await rejects(review(join(damaged, "out"), ...rows), /Cannot write/);
-    deepEqual(readdirSync(folder).sort(), ["damaged.slp", "good.slp"]);
+    deepEqual(readdirSync(folder).sort(), ["damaged.slp", "good.slp", "videos"]);
     const { copies, warnings } = await review(output, ...rows);
     equal(copies?.length, 1);
     match(warnings.join(), /Left out .*damaged\.slp: .*damaged\.slp is damaged/);
@@ -92,26 +95,53 @@ Deno.test("a copy follows a moved video, but not to another recording with its n
     const predictions = await new Laptop(at("home")).track(at("new/tracked/a"), "a", { videoPath });
     await Deno.remove(at("old"), { recursive: true });
     const linked = async (output: string) => {
-      const { copies = [], warnings } = await review(at(output), row(predictions, []));
-      const [video] = await readVideos(copies[0]?.file ?? "");
-      return [video?.files, /SLEAP will ask/.test(warnings.join())];
+      const { copies = [] } = await review(at(output), row(predictions, []));
+      return (await readVideos(copies[0]?.file ?? ""))[0]?.files;
     };
-    write(at("new/day1/a.mp4"), "b");
-    deepEqual(await linked("other"), [[videoPath], true]);
-    await Deno.remove(at("other"), { recursive: true });
-    const video = write(at("new/day1/a.mp4"), "a");
-    deepEqual(await linked("same"), [[video], false]);
+    write(at("new/day1/a.mp4"), videoNamed("b"));
+    await rejects(linked("other"), /old.day1.a\.mp4 is not here/);
+    const video = write(at("new/day1/a.mp4"), videoNamed("a"));
+    deepEqual(await linked("same"), [video]);
     await Deno.remove(at("same"), { recursive: true });
     await Deno.remove(provenancePathOf(predictions));
-    deepEqual(await linked("unknown"), [[videoPath], true]);
+    await rejects(linked("unknown"), /old.day1.a\.mp4 is not here/);
+  }));
+
+Deno.test("an absent video gets a copy only if its saved times are even", () =>
+  withFolder(async (folder) => {
+    const at = (path: string) => join(folder, "study", path);
+    const laptop = new Laptop(join(folder, "home"));
+    const track = (name: string, content = videoNamed(name)) =>
+      laptop.track(at(`tracked/${name}`), name, { videoPath: at(`videos/${name}.mp4`), content });
+    const even = await track("even");
+    const dropped = await track("dropped", Deno.readFileSync(fixture("dropped.mp4")));
+    await laptop.tables(at("."));
+    const unread = await track("unread");
+    await Deno.remove(at("videos"), { recursive: true });
+    const rows = [even, dropped, unread].map((file) => row(file, []));
+    const { copies = [], warnings } = await review(at("proofread"), ...rows);
+    deepEqual(copies.map(({ predictions }) => predictions), [even]);
+    match(warnings.join(), /dropped\.mp4 is not here.*unread\.mp4 is not here.*Restore it/);
+  }));
+
+Deno.test("a video whose frame times cannot be read gets no copy", () =>
+  withFolder(async (folder) => {
+    const predictions = write(join(folder, "a.slp"), Deno.readFileSync(fixture("predictions.slp")));
+    const video = readFileSync(fixture("dropped.mp4"));
+    video.write("free", video.indexOf("stts"));
+    write(join(folder, "videos/arena.mp4"), video);
+    await rejects(
+      review(join(folder, "copy.slp"), row(predictions, [])),
+      /no readable frame times.*`ffmpeg -i /,
+    );
   }));
 
 /** Writes the layouts of today's sleap-io, of older ones with and without suggestions, and of HDF5 2. */
 const WRITE = `
-import os, sys, h5py, numpy as np, sleap_io as sio
+import os, shutil, sys, h5py, numpy as np, sleap_io as sio
 labels = sio.load_slp(sys.argv[1], open_videos=False)
 os.chdir(sys.argv[2])
-open("día.mp4", "w").close()
+shutil.copyfile(sys.argv[3], "día.mp4")
 labels.video.filename = labels.video.backend_metadata["filename"] = "día.mp4"
 labels.suggestions = [sio.SuggestionFrame(labels.video, at, {"group": 4}) for at in (9, 2)]
 labels.save("a.slp")
@@ -142,7 +172,7 @@ Deno.test({
   ignore: lacks("sleap-io"),
   fn: () =>
     withFolder(async (folder) => {
-      await sleapPython(WRITE, fixture("predictions.slp"), folder);
+      await sleapPython(WRITE, fixture("predictions.slp"), folder, fixture("flies.mp4"));
       const ranked = [80, 80, 9, 40, 20].map((frame, at): PossibleSwap => (
         { kind: "contact", range: [frame - 2, frame + 2], frame, rank: at + 1 }
       )).toReversed();

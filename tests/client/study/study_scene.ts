@@ -37,8 +37,10 @@ import { exportStems } from "../../../lib/planning/result_stems.ts";
 import { studyOf } from "../../../lib/planning/study.ts";
 import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
 import type { PathMap } from "../../../lib/protocol/job/mount.ts";
+import type { StageOutcome } from "../../../lib/protocol/job/stage_outcome.ts";
 import { EXPORT_REVISION } from "../../../lib/sleap/runner/prediction_export.ts";
-import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import { QUALITY_NAME, WARNINGS_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import { fixture } from "../../fixtures/fixture.ts";
 import { measured } from "../../sleap/quality/sample_measures.ts";
 import { ADA } from "../../worker/core/slot/slot_scene.ts";
 
@@ -66,6 +68,8 @@ export interface Poses {
   readonly hasTail?: boolean | undefined;
   /** Whether it has only the first half of the video. */
   readonly isPartial?: boolean | undefined;
+  /** Whether its frames have no animal. */
+  readonly isEmpty?: boolean | undefined;
 }
 
 export function write(path: string, content: string | Uint8Array): string {
@@ -75,6 +79,21 @@ export function write(path: string, content: string | Uint8Array): string {
     typeof content === "string" ? new TextEncoder().encode(content) : content,
   );
   return path;
+}
+
+const BLANK_VIDEO = readFileSync(fixture("videos/blank.mp4"));
+const BOX_HEAD_BYTES = 8;
+
+/** Returns an evenly timed video of `FRAMES` frames. A last box, which readers skip, has the name. */
+export function videoNamed(name: string): Uint8Array {
+  const box = Buffer.from(`....free${name}`);
+  box.writeUInt32BE(box.length);
+  return Buffer.concat([BLANK_VIDEO, box]);
+}
+
+/** Returns the name that `videoNamed` has put in a file. */
+export function nameInVideo(path: string): string {
+  return readFileSync(path).toString("utf8", BLANK_VIDEO.length + BOX_HEAD_BYTES);
 }
 
 export function exchange(one: string, other: string): void {
@@ -90,6 +109,7 @@ export function savePoses(path: string, poses: Poses): string {
   const parts = [poses.part ?? "nose", ...poses.hasTail ? ["tail"] : []];
   const file = new File(write(path, ""), "w");
   const frames = poses.isPartial ? FRAMES / 2 : FRAMES;
+  const animals = poses.isEmpty ? 0 : frames;
   const table = (name: string, rowOf: (row: number) => Record<string, number>, length = frames) => {
     const group = file.create_group(name);
     const rows = Array.from({ length }, (_, at) => rowOf(at));
@@ -105,7 +125,12 @@ export function savePoses(path: string, poses: Poses): string {
     });
   table(
     "frames",
-    (at) => ({ video: 0, frame_idx: at, instance_id_start: at, instance_id_end: at + 1 }),
+    (at) => ({
+      video: 0,
+      frame_idx: at,
+      instance_id_start: Math.min(at, animals),
+      instance_id_end: Math.min(at + 1, animals),
+    }),
   );
   table("instances", (at) => ({
     instance_id: at,
@@ -118,7 +143,7 @@ export function savePoses(path: string, poses: Poses): string {
     from_predicted: -1,
     point_id_start: at * parts.length,
     point_id_end: (at + 1) * parts.length,
-  }));
+  }), animals);
   table(
     "pred_points",
     (at) => ({
@@ -127,7 +152,7 @@ export function savePoses(path: string, poses: Poses): string {
       visible: 1,
       score: 1,
     }),
-    frames * parts.length,
+    animals * parts.length,
   );
   texts("videos_json", [{ backend: { filename, fps: 30 } }]);
   texts("tracks_json", [[0, `${video} female`], [0, `${video} male`]]);
@@ -215,7 +240,7 @@ export interface JobFacts {
   readonly model?: number;
   readonly part?: string;
   readonly ending?: string;
-  /** The video's bytes. By default, they are its name. */
+  /** The video's bytes. The default is `videoNamed` of its name. */
   readonly content?: Uint8Array;
   /** Where the video is. By default, it lies outside the study. */
   readonly videoPath?: string;
@@ -230,14 +255,29 @@ export interface JobFacts {
   /** The video of the poses that it has read. */
   readonly linkedVideo?: string | undefined;
   readonly isMerged?: boolean;
+  readonly isEmpty?: boolean;
   readonly taskId?: JobId;
+  readonly stageOutcomes?: StageOutcome[];
+  /** Its `--export`, if its record should have that. */
+  readonly formats?: readonly string[];
   readonly outcome?: "stopped_early" | "failed";
+}
+
+const SKIP_WARNING = "An export is missing.";
+/** The results of a job that has skipped its exports. */
+const SKIPPED = { [WARNINGS_NAME]: `${SKIP_WARNING}\n` };
+
+/** Returns the facts of such a job. */
+export function skipping(formats: readonly string[]): JobFacts {
+  return { formats, stageOutcomes: [{ code: "export_skipped", warning: SKIP_WARNING }] };
 }
 
 /** One person's computer. */
 export class Laptop {
   readonly store: LocalStore;
   hasRoom = true;
+  /** Whether its export jobs skip every format, as after a stop or without animals. */
+  skipsExports = false;
   /** What its exports have said while they ran. */
   readonly notes: string[] = [];
   readonly #home: string;
@@ -272,10 +312,16 @@ export class Laptop {
       models: { files: facts.hasModel === false ? [] : [weights] },
       videos: { files: facts.linkedVideo ? [await describeInput(facts.linkedVideo)] : [] },
       worker_videos: [],
-      options: { max_tracks: 2, tracking: facts.hasTracks ?? true },
+      options: {
+        max_tracks: 2,
+        tracking: facts.hasTracks ?? true,
+        ...facts.formats && { export: facts.formats },
+      },
     };
     const saved = { jobId, worker: ADA, exportRevision, ...await folder.complete({ files }) };
-    await saveProvenance({ ...saved, outcome }, { request_facts }, {
+    await saveProvenance({ ...saved, outcome, stageOutcomes: facts.stageOutcomes }, {
+      request_facts,
+    }, {
       isShared: true,
       save: folder.saveRecord,
     });
@@ -285,23 +331,26 @@ export class Laptop {
   /** Tracks a video with `--export csv`, and returns its predictions. */
   async track(stem: string, video: string, facts: JobFacts = {}): Promise<string> {
     const place = new VideoPlace(stem);
+    const path = facts.videoPath ?? join(this.#home, `${video}.mp4`);
     const poses = {
       video,
       edits: [],
       model: facts.model ?? 0,
-      path: facts.videoPath,
+      path,
       part: facts.part,
       isPartial: facts.outcome && true,
       isMerged: facts.isMerged,
+      isEmpty: facts.isEmpty,
       origin: facts.hasOrigin === false ? undefined : crypto.randomUUID(),
     };
     const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);
     await this.download(
       place,
-      write(facts.videoPath ?? join(this.#home, `${video}.mp4`), facts.content ?? video),
+      write(path, facts.content ?? videoNamed(video)),
       {
         "predictions.slp": Deno.readFileSync(savePoses(join(this.#home, "result.slp"), poses)),
         ...facts.isBare ? bare : exported(poses, facts),
+        ...facts.stageOutcomes && SKIPPED,
       },
       facts,
     );
@@ -367,11 +416,9 @@ export class Laptop {
         const stems = exportStems(files, output, subfolders);
         for (const [at, file] of files.entries()) {
           const results = formats.map((ending) => exported(posesIn(file), { ending }));
-          await this.download(
-            new ExportPlace(file, stems[at]),
-            file,
-            Object.assign({}, ...results),
-          );
+          const place = new ExportPlace(file, stems[at]);
+          if (this.skipsExports) await this.download(place, file, SKIPPED, skipping(formats));
+          else await this.download(place, file, Object.assign({}, ...results));
           sent.push(file);
         }
         await afterJob();

@@ -8,7 +8,8 @@ import { writeCombinedTable } from "../../../lib/client/tables/combined_table.ts
 import { readFrameTimes } from "../../../lib/sleap/labels/videos/frame_timeline.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
-import { frameTimesOf, readVideoClock } from "../../../lib/client/tables/video_clock.ts";
+import { frameTimesOf } from "../../../lib/client/study/saved_times.ts";
+import { readVideoClock } from "../../../lib/client/tables/video_clock.ts";
 
 /** `source` is a video, or the rate of one that has 50,000 evenly timed frames. */
 function combine(tables: Record<string, [text: string, source?: number | string]>) {

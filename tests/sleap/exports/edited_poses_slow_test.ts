@@ -13,7 +13,7 @@ import { sleapPython } from "../../support/sleap_python.ts";
 import { sized } from "../../support/test_size.ts";
 import EDITED_POSES from "./edited_poses.py" with { type: "text" };
 import EXPORT_FOLDERS from "./export_folders.py" with { type: "text" };
-import { frameTimesOf } from "../../../lib/client/tables/video_clock.ts";
+import { frameTimesOf } from "../../../lib/client/study/saved_times.ts";
 import { saveAsSleapApp } from "./sleap_app.ts";
 
 const SEEDS = sized(6, 200);

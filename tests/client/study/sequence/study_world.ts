@@ -16,7 +16,16 @@ import { VideoPlace } from "../../../../lib/client/local/video_place.ts";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
 import { newJobId } from "../../../../lib/os/random_ids.ts";
 import { taskIdIn } from "../../../../lib/protocol/job/task.ts";
-import { type JobFacts, Laptop, type Poses, posesIn, savePoses, write } from "../study_scene.ts";
+import {
+  type JobFacts,
+  Laptop,
+  nameInVideo,
+  type Poses,
+  posesIn,
+  savePoses,
+  videoNamed,
+  write,
+} from "../study_scene.ts";
 
 /** A script's copy shifts every pose by this fraction of a model's offset. */
 const SMOOTHING = 0.5;
@@ -82,9 +91,9 @@ export class StudyWorld {
     return existsSync(this.at("AWAY")) && readdirSync(this.at("USB")).length === 0;
   }
 
-  /** A video's content is its ID. */
+  /** Returns a video's ID, which is part of its content. */
   videoAt(path: string): string | undefined {
-    return existsSync(path) ? readFileSync(path, "utf8") : undefined;
+    return existsSync(path) ? nameInVideo(path) : undefined;
   }
 
   /** Returns how many recordings a video's content is: its copies now, or those that one job has tracked. */
@@ -111,7 +120,7 @@ export class StudyWorld {
   }
 
   readonly #actions: Record<string, (first: string, second: string, model: number) => unknown> = {
-    record: (video) => write(this.at(video), `video${++this.#videos}`),
+    record: (video) => write(this.at(video), videoNamed(`video${++this.#videos}`)),
     track: (video, folder, model) => this.#track(video, folder, { model }),
     predict: (video, folder, model) => this.#track(video, folder, { model, hasTracks: false }),
     "track-arena": (video, folder) => this.#track(video, folder, ARENA),

@@ -3,7 +3,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
-import { frameTimesOf, readVideoClock } from "../../../../lib/client/tables/video_clock.ts";
+import { frameTimesOf } from "../../../../lib/client/study/saved_times.ts";
+import { readVideoClock } from "../../../../lib/client/tables/video_clock.ts";
 import { seekNumbers } from "../../../../lib/sleap/labels/review/seek_numbers.ts";
 import { readTimeline } from "../../../../lib/sleap/labels/videos/frame_timeline.ts";
 import { lacks } from "../../../requirements.ts";
