@@ -3,11 +3,19 @@
 import { basename } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { shownPath } from "../../os/shown_path.ts";
+import {
+  EXPORT_FORMATS,
+  type ExportFormat,
+  exportFormatOf,
+} from "../../sleap/runner/prediction_export.ts";
+import { skippedExports } from "../../sleap/runner/warning_outcome.ts";
 import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { downloadedDigest } from "../study/core/job_record.ts";
 import { isWorkPlace } from "../study/core/file_names.ts";
 import { proofreadingOf } from "../study/core/recording_state.ts";
+import { hasNothingToExport } from "../study/saved_exports.ts";
+import type { StudyDisk } from "../study/study_disk.ts";
 import { StudyState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
 import { mixedModelWarning, type ReportedVideo, studyWarning } from "../study/study_warnings.ts";
@@ -58,6 +66,12 @@ export async function reportBatch(
   ) {
     if (warning !== undefined) options.log.write("warning", warning);
   }
+  const unwritten = new Map<string, ExportFormat[]>();
+  for (const [at, { place }] of placed.entries()) {
+    const own = reported.get(place.stem);
+    const video = videos[at];
+    if (own && video) unwritten.set(place.stem, await unwrittenFormats(video, own, study.disk));
+  }
   return {
     quality,
     videos: videos.map((video, at) => {
@@ -65,13 +79,34 @@ export async function reportBatch(
       if (place === undefined || results === undefined) return video;
       const own = reported.get(place.stem);
       const warning = own && studyWarning(own);
+      const formats = unwritten.get(place.stem) ?? [];
       return {
         ...video,
+        ...formats.length > 0 && { unwritten: formats },
         ...place instanceof ExportPlace && { exports: exportPathsIn(results) },
         ...warning && { studyWarning: warning, warnings: [...video.warnings ?? [], warning] },
       };
     }),
   };
+}
+
+/** Returns the formats that a job has skipped although it had something to export, until they exist. */
+async function unwrittenFormats(
+  { warnings = [], outcomes }: BatchVideoView,
+  { file, video, record }: ReportedVideo,
+  disk: StudyDisk,
+): Promise<ExportFormat[]> {
+  if (record === undefined || skippedExports(warnings, outcomes).length === 0) return [];
+  const requested = [record.request.options["export"]].flat();
+  const later = [...video.exports, ...video.tables].filter(({ state }) => state !== "missing");
+  const written = [...record.results.map(({ path }) => path), ...later.map(({ file }) => file)]
+    .map(exportFormatOf);
+  const formats: ExportFormat[] = [];
+  for (const format of EXPORT_FORMATS) {
+    if (!requested.includes(format) || written.includes(format)) continue;
+    if (!await hasNothingToExport(disk, file, format)) formats.push(format);
+  }
+  return formats;
 }
 
 function withState(row: VideoAtPlace, reported: ReportedVideo | undefined): VideoAtPlace {

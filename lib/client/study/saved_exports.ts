@@ -181,6 +181,21 @@ async function mayBeWrong(
   return lossy?.some((one) => one === format) ?? true;
 }
 
+/**
+ * Returns whether a pose file is known to give no export in a format. A job's `export_skipped` does
+ * not prove that, because a stopped job reports the same code.
+ */
+export async function hasNothingToExport(
+  disk: StudyDisk,
+  path: string,
+  format: ExportFormat,
+): Promise<boolean> {
+  if (format === "csv") return false;
+  if (format !== "nwb") return (await ifPresent(disk.outline(path)))?.hasFrames === false;
+  const count = await ifPresent(disk.count(path));
+  return count?.animals === 0 && !count.hasLabels;
+}
+
 /** Returns the state of a table of `export` that nobody has edited. */
 export async function tableState(
   disk: StudyDisk,

@@ -14,7 +14,7 @@ import { isWorkPlace, tableName, TABLES_FOLDER } from "../study/core/file_names.
 import type { TableRecord } from "../study/core/ledger.ts";
 import { counts, type PlacedExport, recordingViewOf } from "../study/core/recording_state.ts";
 import type { DecidedStudy } from "../study/core/study.ts";
-import { judgeExports, tableState } from "../study/saved_exports.ts";
+import { hasNothingToExport, judgeExports, tableState } from "../study/saved_exports.ts";
 import { faultOf, ifPresent, type StudyDisk } from "../study/study_disk.ts";
 import { locate } from "../study/video_search.ts";
 import type { Occupant, Stock, Supply, TableSource } from "./core/export_plan.ts";
@@ -82,7 +82,8 @@ async function supplyOf(
     // A video without animals gets no NWB file, for example.
     const isEmpty = codes.includes("export_skipped") && !codes.includes("export_failed") &&
       [job?.request.options["export"]].flat().includes(format) &&
-      !job?.results.some(({ path }) => exportFormatOf(path) === format);
+      !job?.results.some(({ path }) => exportFormatOf(path) === format) &&
+      await hasNothingToExport(disk, file.path, format);
     if (source !== undefined) sources.set(format, source);
     else if (isEmpty) sources.set(format, { record: newTableRecord(row, null), from: undefined });
   }
@@ -128,6 +129,8 @@ async function currentTables(
       const lacksVideo = video.place !== undefined && (record.lacks_video || namesOldVideo);
       if (!isOwn || lacksVideo) continue;
       if (await tableState(disk, { ...record, format }, view) !== "current") continue;
+      // Version 0.8.0 also recorded the export of a stopped job as empty.
+      if (record.sha256 === null && !await hasNothingToExport(disk, file.path, format)) continue;
       const from = record.sha256 === null ? undefined : join(scan.home, TABLES_FOLDER, table);
       sources.set(format, { record, from });
     }

@@ -8,6 +8,7 @@ import type { FinishedRun } from "../../remote/run/following.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import type { PredictionAccuracy } from "../../sleap/labels/core/metrics_row.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
+import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import type { ReportedOutcomes } from "../../sleap/runner/warning_outcome.ts";
 
 /** One input of a batch. */
@@ -35,6 +36,8 @@ export interface BatchVideoView {
   readonly studyWarning?: string;
   /** The codes of its warnings, once the batch has ended. */
   readonly outcomes?: ReportedOutcomes;
+  /** The formats that a stop has kept its job from writing, and that its study still lacks. */
+  readonly unwritten?: readonly ExportFormat[];
   /** Why it has no predictions. */
   readonly error?: unknown;
   /** Set if it has failed only because its results cannot be downloaded. */

@@ -26,6 +26,7 @@ export async function readOutline(path: string): Promise<PoseOutline> {
       fps: z.number().positive().safeParse(backend?.["fps"]).data ?? null,
       videoFrames,
       ...originOf(storedProvenance(file)),
+      hasFrames: Boolean(LabelTable.open(file, "frames", Infinity)?.rows),
       hasPredictions: Boolean(LabelTable.open(file, "pred_points", Infinity)?.rows),
       hasLabels,
       isSparse: hasLabels && isSparse(LabelTable.open(file, "frames", Infinity), videoFrames),

@@ -21,6 +21,11 @@ export function failedExports(warnings: readonly string[], reported?: ReportedOu
   return warnings.filter((warning) => outcomeOf(warning, reported)?.code === "export_failed");
 }
 
+/** Returns the warnings that report an export with nothing to write, or one that was stopped. */
+export function skippedExports(warnings: readonly string[], reported?: ReportedOutcomes): string[] {
+  return warnings.filter((warning) => outcomeOf(warning, reported)?.code === "export_skipped");
+}
+
 /** Returns the reductions that the warnings report. */
 export function reductionsIn(
   warnings: readonly string[],

@@ -42,7 +42,7 @@ import { findMovedVideos } from "../../../lib/client/review/moved_videos.ts";
 import { requestOf } from "../../../lib/client/review/prediction_origin.ts";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
 import { findLocalVideos } from "../../../lib/sleap/labels/videos/local_videos.ts";
-import { TABLES_RECORD } from "../../../lib/sleap/runner/result_files.ts";
+import { QUALITY_NAME, TABLES_RECORD } from "../../../lib/sleap/runner/result_files.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 
 const FIRST = "day1/predictions/cage1.predictions.slp";
@@ -59,7 +59,7 @@ class Scene {
 
   readonly at = (name: string) => join(this.root, name);
 
-  /** Tracks a video such as `day1/cage1`, whose content is its name. */
+  /** Tracks a video such as `day1/cage1`, whose content depends on its name. */
   readonly track = (name: string, facts: JobFacts & { output?: string } = {}) => {
     const [day = "", cage = ""] = name.split("/");
     const stem = this.at(`${facts.output ?? `${day}/predictions`}/${cage}`);
@@ -114,10 +114,24 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       warnings: "",
       flag_state: "measured",
       frames_tracked: "1000",
-      frames_total: "1000",
-      times: "",
+      frames_total: "48",
+      times: "video",
     });
     deepEqual((await run()).written, []);
+  },
+  async "a skipped export counts as empty only if the video has no animals"(
+    { laptop, run, track, tables },
+  ) {
+    await track("day1/empty", { isEmpty: true, isBare: true });
+    const unfinished = async () =>
+      (await run({ formats: ["nwb"] })).recordings.flatMap(({ name, problem }) =>
+        problem ? name : []
+      );
+    laptop.skipsExports = true;
+    deepEqual(await unfinished(), ["day1/cage1", "day1/cage2"]);
+    laptop.skipsExports = false;
+    equal((await run()).sent.length, 2);
+    deepEqual(tables(), { "day1/cage1.nwb": "0", "day1/cage2.nwb": "0" });
   },
   async "a model has one name, whether or not its job has waited for the training"(
     { at, run, track, index },
@@ -532,13 +546,18 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
   async "every export names what its tables do not cover"({ at, run }) {
     const record = JSON.parse(Deno.readTextFileSync(at(`${FIRST}.provenance.json`)));
     record.request.options.frames = "0-9";
+    const measures = at(`day1/predictions/cage1.${QUALITY_NAME}`);
+    write(
+      measures,
+      Deno.readTextFileSync(measures).replace(/"frames_read":\d+/, '"frames_read":10'),
+    );
     write(at(`${FIRST}.provenance.json`), JSON.stringify(record));
     await run();
     write(at("day1/washout.mp4"), "late");
     write(at("labels.v001.slp"), "damaged");
     savePoses(at("final/cage1 fixed.slp"), { video: "day1cage1", edits: [1] });
     const { warnings, files, problems } = await run();
-    match(warnings.join("\n"), /^1 video .*washout.mp4.\nOnly a part .* day1.cage1.$/);
+    match(warnings.join("\n"), /^1 video .*washout.mp4.\nOnly a part .* day1.cage1 \(10 of 48\).$/);
     match(problems.join("\n"), /cage1 fixed.slp has poses[^]*labels.v001.slp is damaged/);
     const reasons = ["video", "video", "poses", "poses", "untracked"];
     deepEqual(files.map(({ reason }) => reason), [...reasons, "unlinked", "unreadable"]);
