@@ -23,7 +23,15 @@ import { fixture } from "../../fixtures/fixture.ts";
 import { needsNonRoot } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sampled } from "../../support/test_size.ts";
-import { edit, exchange, Laptop, type Poses, tableIn, write } from "../study/study_scene.ts";
+import {
+  edit,
+  exchange,
+  Laptop,
+  nameInVideo,
+  type Poses,
+  tableIn,
+  write,
+} from "../study/study_scene.ts";
 
 /** Applies a fault, and returns the function that undoes it. */
 type Fault = (path: string, aside: string) => () => void;
@@ -78,7 +86,7 @@ function readTables(root: string): Record<string, string> {
 function videoAt(path: string): string | undefined {
   try {
     const bytes = readFileSync(path);
-    return bytes.equals(TIMED_VIDEO) ? "timed" : bytes.toString();
+    return bytes.equals(TIMED_VIDEO) ? "timed" : nameInVideo(path);
   } catch {
     return undefined;
   }

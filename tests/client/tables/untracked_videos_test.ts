@@ -17,7 +17,7 @@ import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { held, keeper, run, task } from "../../keeper/core/tasks.ts";
 import { ROOM } from "../../signaling/rooms/rooms_world.ts";
 import { withFolder } from "../../support/condition.ts";
-import { Laptop, savePoses, write } from "../study/study_scene.ts";
+import { Laptop, savePoses, videoNamed, write } from "../study/study_scene.ts";
 
 const HISTORIES = {
   running: { runs: [run(1)] },
@@ -44,7 +44,7 @@ function sceneIn(folder: string) {
     { is_batch = true, submitted_at_ms = 1, content = "submitted" } = {},
   ): Promise<JobId> {
     const job_id = newJobId();
-    const path = write(at(video), content);
+    const path = write(at(video), videoNamed(content));
     const id = is_batch ? taskIdIn(job_id, 1) : job_id;
     const output_folder = at("study/new");
     const input = { path, ...await digestFile(path), fingerprint: await fingerprintFile(path) };
