@@ -14,6 +14,7 @@ import type { KnownPredictions } from "../local/known_predictions.ts";
 import { downloadedDigest } from "../study/core/job_record.ts";
 import { isWorkPlace } from "../study/core/file_names.ts";
 import { proofreadingOf } from "../study/core/recording_state.ts";
+import { refinementWarning } from "../study/refinement_warning.ts";
 import { hasNothingToExport } from "../study/saved_exports.ts";
 import type { StudyDisk } from "../study/study_disk.ts";
 import { StudyState } from "../study/study_state.ts";
@@ -61,9 +62,8 @@ export async function reportBatch(
     name: shownPath(file),
     model: provenance?.request.models.files ?? [],
   }));
-  for (
-    const warning of [...await updateRecords(options.known, changed), mixedModelWarning(models)]
-  ) {
+  const mixed = [mixedModelWarning(models), await refinementWarning(study, list)];
+  for (const warning of [...await updateRecords(options.known, changed), ...mixed]) {
     if (warning !== undefined) options.log.write("warning", warning);
   }
   const unwritten = new Map<string, ExportFormat[]>();

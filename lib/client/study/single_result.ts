@@ -6,6 +6,7 @@ import type { Proofreading } from "../../sleap/quality/core/proofreading.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { proofreadingOf } from "./core/recording_state.ts";
+import { refinementWarning } from "./refinement_warning.ts";
 import { StudyState } from "./study_state.ts";
 import { updateRecords } from "./study_upkeep.ts";
 import { studyWarning } from "./study_warnings.ts";
@@ -25,9 +26,13 @@ export async function resultState(
   await using study = new StudyState(known);
   const file = join(folder, saved.path);
   const video = await study.video(file);
-  const warning = studyWarning({ video, file, record: video.provenance });
+  const reported = { video, file, record: video.provenance };
+  const warnings = [studyWarning(reported), await refinementWarning(study, [reported])];
   return {
     proofreading: proofreadingOf(video),
-    warnings: [...warning ? [warning] : [], ...await updateRecords(known, [video])],
+    warnings: [
+      ...warnings.filter((one) => one !== undefined),
+      ...await updateRecords(known, [video]),
+    ],
   };
 }

@@ -125,7 +125,7 @@ export function mixedModelWarning(
   const byModel = Map.groupBy(
     reported,
     ({ model }) =>
-      model.filter(({ path }) => /\.(ckpt|h5)$/.test(path))
+      model.filter(({ path }) => /\.(ckpt|h5|safetensors)$/.test(path))
         .map(({ sha256, fingerprint }) => sha256 ?? fingerprint).sort().join(),
   );
   byModel.delete("");

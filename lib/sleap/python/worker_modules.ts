@@ -19,18 +19,14 @@ import HDF5_AXES from "./sleap_rtc_worker/fixes/hdf5_axes.py" with { type: "text
 import HEAP_TRIMMING from "./sleap_rtc_worker/fixes/heap_trimming.py" with { type: "text" };
 import KEPT_LABELS from "./sleap_rtc_worker/fixes/kept_labels.py" with { type: "text" };
 import LOST_COLOUR from "./sleap_rtc_worker/fixes/lost_colour.py" with { type: "text" };
-import NEGATIVE_CENTROIDS from "./sleap_rtc_worker/fixes/negative_centroids.py" with {
-  type: "text",
-};
+import NEGATIVE_CENTROIDS from "./sleap_rtc_worker/fixes/negative_centroids.py" with { type: "text" };
 import ORDERED_VIDEOS from "./sleap_rtc_worker/fixes/ordered_videos.py" with { type: "text" };
 import REPLACED_READER from "./sleap_rtc_worker/fixes/replaced_reader.py" with { type: "text" };
 import VIDEO_DECODERS from "./sleap_rtc_worker/fixes/video_decoders.py" with { type: "text" };
 import VIDEO_DESCRIPTION from "./sleap_rtc_worker/fixes/video_description.py" with { type: "text" };
 import VIDEO_PACKETS from "./sleap_rtc_worker/fixes/video_packets.py" with { type: "text" };
 import HOOKS_INIT from "./sleap_rtc_worker/hooks/__init__.py" with { type: "text" };
-import EVALUATION_PROGRESS from "./sleap_rtc_worker/hooks/evaluation_progress.py" with {
-  type: "text",
-};
+import EVALUATION_PROGRESS from "./sleap_rtc_worker/hooks/evaluation_progress.py" with { type: "text" };
 import LIVE_PROGRESS from "./sleap_rtc_worker/hooks/live_progress.py" with { type: "text" };
 import NAMED_ANIMALS from "./sleap_rtc_worker/hooks/named_animals.py" with { type: "text" };
 import RESUMABLE_FIT from "./sleap_rtc_worker/hooks/resumable_fit.py" with { type: "text" };
@@ -70,15 +66,9 @@ import TRACKERS from "./sleap_rtc_worker/prediction/trackers.py" with { type: "t
 import TUNING from "./sleap_rtc_worker/prediction/tuning.py" with { type: "text" };
 import PROGRAMS_INIT from "./sleap_rtc_worker/programs/__init__.py" with { type: "text" };
 import COMPILE_PACKAGE from "./sleap_rtc_worker/programs/compile_package.py" with { type: "text" };
-import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/programs/convert_legacy_config.py" with {
-  type: "text",
-};
-import EXPORT_PREDICTIONS from "./sleap_rtc_worker/programs/export_predictions.py" with {
-  type: "text",
-};
-import MEASURE_ACCURACY from "./sleap_rtc_worker/programs/measure_accuracy.py" with {
-  type: "text",
-};
+import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/programs/convert_legacy_config.py" with { type: "text" };
+import EXPORT_PREDICTIONS from "./sleap_rtc_worker/programs/export_predictions.py" with { type: "text" };
+import MEASURE_ACCURACY from "./sleap_rtc_worker/programs/measure_accuracy.py" with { type: "text" };
 import MEASURE_QUALITY from "./sleap_rtc_worker/programs/measure_quality.py" with { type: "text" };
 import PREDICT from "./sleap_rtc_worker/programs/predict.py" with { type: "text" };
 import PREPARE_CACHES from "./sleap_rtc_worker/programs/prepare_caches.py" with { type: "text" };
@@ -108,9 +98,7 @@ import FRAME_CACHE from "./sleap_rtc_worker/shortcuts/frame_cache.py" with { typ
 import FRAME_SCORES from "./sleap_rtc_worker/shortcuts/frame_scores.py" with { type: "text" };
 import GROUPING_THREAD from "./sleap_rtc_worker/shortcuts/grouping_thread.py" with { type: "text" };
 import KEPT_MODEL from "./sleap_rtc_worker/shortcuts/kept_model.py" with { type: "text" };
-import PARALLEL_READING from "./sleap_rtc_worker/shortcuts/parallel_reading.py" with {
-  type: "text",
-};
+import PARALLEL_READING from "./sleap_rtc_worker/shortcuts/parallel_reading.py" with { type: "text" };
 import POSE_LAYERS from "./sleap_rtc_worker/shortcuts/pose_layers.py" with { type: "text" };
 import SPARSE_TARGETS from "./sleap_rtc_worker/shortcuts/sparse_targets.py" with { type: "text" };
 import THREADED_MAP from "./sleap_rtc_worker/shortcuts/threaded_map.py" with { type: "text" };

@@ -68,6 +68,8 @@ export interface Poses {
   readonly hasTail?: boolean | undefined;
   /** Whether it has only the first half of the video. */
   readonly isPartial?: boolean | undefined;
+  /** The option with which sleap-nn has placed its points. */
+  readonly refinement?: string | undefined;
   /** Whether its frames have no animal. */
   readonly isEmpty?: boolean | undefined;
 }
@@ -166,7 +168,9 @@ export function savePoses(path: string, poses: Poses): string {
   const mark = poses.isMerged
     ? { shards: [{ frames: [0, frames - 1], inference_runtime_seconds: origin }] }
     : { inference_start_timestamp: origin };
-  const provenance = origin ? { ...mark, source_file } : {};
+  const settings = poses.refinement &&
+    { inference_config: { batch_size: 4, integral_refinement: poses.refinement } };
+  const provenance = origin ? { ...mark, source_file, ...settings } : {};
   const json = JSON.stringify({ nodes: parts.map((name) => ({ name })), skeletons, provenance });
   metadata.create_attribute("json", json, [], `S${Buffer.byteLength(json)}`);
   texts("scene", [poses, crypto.randomUUID()]);
@@ -256,6 +260,7 @@ export interface JobFacts {
   readonly linkedVideo?: string | undefined;
   readonly isMerged?: boolean;
   readonly isEmpty?: boolean;
+  readonly refinement?: string;
   readonly taskId?: JobId;
   readonly stageOutcomes?: StageOutcome[];
   /** Its `--export`, if its record should have that. */
@@ -341,6 +346,7 @@ export class Laptop {
       isPartial: facts.outcome && true,
       isMerged: facts.isMerged,
       isEmpty: facts.isEmpty,
+      refinement: facts.refinement,
       origin: facts.hasOrigin === false ? undefined : crypto.randomUUID(),
     };
     const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);

@@ -30,6 +30,7 @@ from compared_predictions import (
     video,
 )
 from loop_order import run_loop
+from sleap_rtc_worker.prediction.settings import default_refinement
 
 SINGLE, RECORDS = ["single_instance"], "kept.bin"
 
@@ -190,6 +191,15 @@ same["labels with dropped frames"] = against_sleap_nn(SINGLE, "old.slp")
 same["torn record"] = continued(counted, 7, lambda data: data[:-5], repeated=1)
 same["zeroed record"] = continued(counted, 7, lambda data: data[:-20] + bytes(90), repeated=1)
 earlier = f"1 {sleap_nn.__version__}"
+same["refinement"] = [
+    name
+    for name, confmaps, wanted in (
+        ("an earlier model", {"sigma": 2.5}, "integral"),
+        ("a model of 0.4", {"sigma": 2.5, "probpose_head": False}, "auto"),
+    )
+    if default_refinement({"centroid": {}, "centered_instance": {"confmaps": confmaps}}, "auto")
+    != wanted
+]
 answer = {
     "same": same,
     "resumed": {

@@ -54,6 +54,7 @@ export interface StudyJob {
   readonly results: readonly SavedFile[];
   /** That of its predictions. Releases up to 0.7.0 have not recorded it. */
   readonly origin?: string;
+  readonly network?: { readonly integral_refinement?: string };
   readonly export_revision?: number;
   readonly earlier_exports?: readonly SavedExport[];
   readonly stage_outcomes?: readonly { readonly code: string }[] | undefined;
