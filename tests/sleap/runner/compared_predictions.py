@@ -139,6 +139,8 @@ def contents(path):
     saved = sio.load_slp(path)
     ignored = re.compile(r"timestamp|seconds|^(source_file|filename|shards|input_prov|network)")
     provenance = {name: x for name, x in saved.provenance.items() if not ignored.search(name)}
+    # The loop names the method that sleap-nn 0.4 calls `auto`. The points show whether it is the same.
+    provenance.get("inference_config", {}).pop("integral_refinement", None)
     return {**found, **provenance, "skeletons": repr(saved.skeletons)}
 
 

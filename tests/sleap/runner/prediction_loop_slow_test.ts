@@ -25,7 +25,7 @@ Deno.test(
       const { same, resumed, merged } = answerSchema.parse(JSON.parse(printed));
 
       await test.step("gives the same file, and predicts no recorded frame again", () => {
-        equal(Object.keys(same).length, 25);
+        equal(Object.keys(same).length, 26);
         deepEqual(Object.entries(same).filter(([, differences]) => differences.length > 0), []);
       });
 
