@@ -15,6 +15,7 @@ from ..poses.arrays import Integers
 from ..shortcuts.fast_feeding import stack_pinned, upload
 from ..shortcuts.grouping_thread import can_group_aside, group_aside
 from ..shortcuts.parallel_reading import plan_reading
+from ..shortcuts.pose_layers import fitted_pixels
 from ..shortcuts.threaded_map import read_ahead
 from ..upstream.availability import is_on
 from .batch_size import BATCH_SIZE_MIN, common_multiple, fitting_size
@@ -46,7 +47,8 @@ class NetworkRun:
                 card = torch.cuda.get_device_properties(model.predictor.device).total_memory
                 largest = common_multiple(settings.wanted, reader.video.claimed)
                 largest = min(largest, model.batch_size_max)
-                self._size = fitting_size(largest, reader.pixel_count, card)
+                pixels = max(reader.pixel_count, fitted_pixels(model.predictor.layer))
+                self._size = fitting_size(largest, pixels, card)
                 self._is_enlarged = True
         self._as_batch = functools.partial(as_batch, source, stack=stack)
         # A network on the CPU needs the cores, and may round differently with fewer threads.
@@ -77,12 +79,14 @@ class NetworkRun:
                         last = int(outputs.frame_indices[-1])
                         yield outputs
                 return
-            except torch.OutOfMemoryError:
-                # The worker halves any other size, and warns that it has changed.
+            except RuntimeError as error:
+                # cuDNN has several errors for a lack of memory, and some kernels limit a tensor's size.
+                # The worker halves a size that the job has asked for, and warns that it has changed.
                 if not self._is_enlarged or self._size == BATCH_SIZE_MIN:
                     raise
+                cause = type(error).__name__
             self._size = self._model.batch_size_max = self._size // 2
-            print(f"The GPU's memory holds only batches of {self._size}", flush=True)
+            print(f"Continuing in batches of {self._size}, after {cause}", flush=True)
             missing = self._after(missing, last)
 
     def _after(self, missing: Integers, frame: int) -> Integers:

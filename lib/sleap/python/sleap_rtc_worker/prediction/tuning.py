@@ -25,10 +25,10 @@ class Network(NamedTuple):
 
 def backends_of(layer: Any) -> Iterator[Any]:
     """Yields those of sleap-nn's layer, and of the layers within it. An exported model has none."""
-    for part in vars(layer).values():
-        if isinstance(part, TorchBackend):
-            yield part
-        elif type(part).__name__.endswith("Layer"):
+    if isinstance(backend := getattr(layer, "backend", None), TorchBackend):
+        yield backend
+    for name in ("inner", "centroid_layer", "centered_instance_layer"):
+        if (part := getattr(layer, name, None)) is not None:
             yield from backends_of(part)
 
 

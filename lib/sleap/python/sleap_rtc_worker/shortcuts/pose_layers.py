@@ -21,6 +21,12 @@ def is_pose_layer(layer: Any) -> bool:
     )
 
 
+def fitted_pixels(layer: Any) -> int:
+    """Returns the size to which a pose layer fits each frame, which may enlarge it, or else 0."""
+    config = getattr(layer, "centroid_layer", layer).preprocess_config
+    return int((config.max_height or 0) * (config.max_width or 0))
+
+
 def has_only_poses(predictor: Any) -> bool:
     """Masks, boxes, centroids and identities are saved in tables that refer to all frames at once."""
     layer = getattr(predictor.layer, "inner", predictor.layer)
