@@ -13,7 +13,7 @@ import { ROOT } from "../suites/docs/pages.ts";
 /** Variables that the program sets for its own child processes, and that users do not set. */
 const CHILD_VARIABLES = [
   ...["ALONE", "CHECKPOINTS", "DIGESTS", "FRAME_CACHE", "GPUS", "GUI", "JOB", "LEGACY_PACKAGE"],
-  ...["LIVE", "MEMORY_GRANTS", "MEMORY_LIMIT", "MESSAGE", "NOHUP", "NOTIFY_TARGETS"],
+  ...["LIVE", "LOADERS", "MEMORY_GRANTS", "MEMORY_LIMIT", "MESSAGE", "NOHUP", "NOTIFY_TARGETS"],
   ...[
     "CORES",
     "KEEPS_FRAMES",

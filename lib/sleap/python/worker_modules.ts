@@ -107,6 +107,13 @@ import FRAME_PREPARATION from "./sleap_rtc_worker/shortcuts/frame_preparation.py
 };
 import FRAME_SCORES from "./sleap_rtc_worker/shortcuts/frame_scores.py" with { type: "text" };
 import KEPT_MODEL from "./sleap_rtc_worker/shortcuts/kept_model.py" with { type: "text" };
+import LOADER_POOL from "./sleap_rtc_worker/shortcuts/loader_pool.py" with { type: "text" };
+import LOADER_PROCESSES from "./sleap_rtc_worker/shortcuts/loader_processes.py" with {
+  type: "text",
+};
+import NUMBERED_BATCHES from "./sleap_rtc_worker/shortcuts/numbered_batches.py" with {
+  type: "text",
+};
 import POSE_LAYERS from "./sleap_rtc_worker/shortcuts/pose_layers.py" with { type: "text" };
 import SPARSE_TARGETS from "./sleap_rtc_worker/shortcuts/sparse_targets.py" with { type: "text" };
 import THREADED_MAP from "./sleap_rtc_worker/shortcuts/threaded_map.py" with { type: "text" };
@@ -237,6 +244,9 @@ export const WORKER_FILES = {
   "shortcuts/frame_preparation.py": FRAME_PREPARATION,
   "shortcuts/frame_scores.py": FRAME_SCORES,
   "shortcuts/kept_model.py": KEPT_MODEL,
+  "shortcuts/loader_pool.py": LOADER_POOL,
+  "shortcuts/loader_processes.py": LOADER_PROCESSES,
+  "shortcuts/numbered_batches.py": NUMBERED_BATCHES,
   "shortcuts/pose_layers.py": POSE_LAYERS,
   "shortcuts/sparse_targets.py": SPARSE_TARGETS,
   "shortcuts/threaded_map.py": THREADED_MAP,

@@ -76,6 +76,8 @@ export interface Executables {
   readonly lacksNccl?: boolean;
   /** The memory in which each process of a training may cache frames. */
   readonly frameCacheBytes?: number;
+  /** The memory for the loader processes of each of a training's GPUs. */
+  readonly loaderBytes?: number;
   /** The shortcuts that the job must not use. */
   readonly shortcutsOff?: readonly Shortcut[];
   /** Each GPU's share of the worker's cores. */

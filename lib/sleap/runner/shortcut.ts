@@ -16,6 +16,7 @@ export const SHORTCUTS = [
   ...PREDICTION_SHORTCUTS,
   "frame_cache",
   "sparse_targets",
+  "loader_processes",
 ] as const;
 export type Shortcut = typeof SHORTCUTS[number];
 

@@ -2,6 +2,7 @@
 
 import { withFrameCache } from "./frame_cache.ts";
 import { deviceIn } from "./job_device.ts";
+import { withLoaders } from "./loader_processes.ts";
 import { programArgs } from "./python_entry.ts";
 import { convertedName, SURVEY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
 import { resultNeeds, resultStages } from "./result_stages.ts";
@@ -131,12 +132,13 @@ function trainingProgram(
   executables: Executables,
 ): Pick<Stage, "command" | "retry"> {
   const entry = programArgs((spec.gpus ?? 1) > 1 ? "sleap_rtc_rank" : "sleap_nn_entry");
-  const mayCache = trainerPythonOf(executables) !== undefined &&
-    !isShortcutOff(executables, "frame_cache");
-  const command = withFrameCache(
+  const isHooked = trainerPythonOf(executables) !== undefined;
+  const mayCache = isHooked && !isShortcutOff(executables, "frame_cache");
+  const caching = withFrameCache(
     sleapNnCommand(executables, trainingArgs(spec, paths, model), entry),
     mayCache ? executables.frameCacheBytes : undefined,
   );
+  const command = isHooked ? withLoaders(caching, executables) : caching;
   if (spec.auto_batch_size !== true) return { command };
   return { command, retry: trainingRetry(modelBatchSize(spec, model), paths.output, model.name) };
 }

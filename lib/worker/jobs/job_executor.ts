@@ -26,6 +26,7 @@ import { ownerName } from "../../protocol/member/person.ts";
 import { ownerRefusal } from "../../protocol/worker/own_jobs.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { frameCacheBytes } from "../../sleap/runner/frame_cache.ts";
+import { loaderBytes } from "../../sleap/runner/loader_processes.ts";
 import { isExportOnly } from "../../sleap/runner/prediction_export.ts";
 import { uncountedObstacle } from "../../sleap/runner/kept_frames.ts";
 import { runnerCalled, runnerJobOf } from "../../sleap/runner/registry.ts";
@@ -395,12 +396,13 @@ export class JobExecutor {
       else slot.claim(jobId, warmJob);
     }
     const share = { slots: this.#options.gpus.length, gpus: slots.length };
-    const cache = kindTraits(spec.kind).trains &&
-      { frameCacheBytes: frameCacheBytes(readMemory(), share) };
+    const cacheBytes = kindTraits(spec.kind).trains && frameCacheBytes(readMemory(), share);
+    const memory = cacheBytes !== false &&
+      { frameCacheBytes: cacheBytes, loaderBytes: loaderBytes(cacheBytes) };
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId, text });
     const frames = runnerJobOf(spec).keptFrames?.(executables);
     const run = new JobRun(folder, spec, {
-      executables: { ...executables, ...cache, ...isExport && { hidesGpus: true } },
+      executables: { ...executables, ...memory, ...isExport && { hidesGpus: true } },
       pythonPackage: this.#pythonPackage,
       sandbox,
       clock,

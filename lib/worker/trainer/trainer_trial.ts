@@ -14,6 +14,7 @@ import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
 import { CLOSED_PATH_ADVICE, errorQuote, READER_ADVICE } from "../../sleap/runner/machine_fault.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
+import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { stagesCommand, stagesOf, withWorkerVariables } from "../../sleap/runner/stage_command.ts";
 import { cachesCommand } from "../../sleap/runner/warm_command.ts";
 import { runPlanOf } from "./job_process.ts";
@@ -35,6 +36,8 @@ import {
 
 /** More than the sample's frames need, so that the training caches them as a job does. */
 const FRAME_CACHE_BYTES = 2 ** 20;
+/** Enough for two loader processes, which a training on a GPU checks as a job does. */
+const LOADER_BYTES = 2 ** 29;
 const SANDBOX_ADVICE = "it fails only inside the sandbox, so the driver and sleap-nn work; add " +
   "the folders that it needs to the setting worker.sandbox_paths, or use `--sandbox off`";
 
@@ -127,9 +130,12 @@ async function train(options: Trial): Promise<Attempt> {
   const labels = join(folder, spec.package);
   await writeSamplePackage(labels, { frames: 4, seed: 1, width: 64, height: 64 });
   await writeTexts(job, folder);
-  const caching = { ...executables, frameCacheBytes: FRAME_CACHE_BYTES };
-  const stages = stagesOf(job, pathsIn(folder, folder), caching);
-  const plan = await runPlanOf(stagesCommand(stages, "", executables), folder, 0);
+  const memory = { frameCacheBytes: FRAME_CACHE_BYTES, loaderBytes: LOADER_BYTES };
+  const stages = stagesOf(job, pathsIn(folder, folder), { ...executables, ...memory });
+  const plain = await runPlanOf(stagesCommand(stages, "", executables), folder, 0);
+  // Only a training that can be stopped gets our hook, which starts the loader processes.
+  const environment = { ...plain.environment, [STOP_REQUEST_VARIABLE]: join(folder, "stop") };
+  const plan = { ...plain, environment };
   const [crash, trained] = await Promise.all([
     tryReader(labels),
     // A failure after training, such as in the evaluation on four images, is tolerated.

@@ -10,6 +10,7 @@ import {
   SELF_TEST_VARIABLE,
   TRIAL_MODEL_VARIABLE,
 } from "../../../lib/sleap/runner/job_device.ts";
+import { LOADERS_VARIABLE } from "../../../lib/sleap/runner/loader_processes.ts";
 import { ALONE_VARIABLE, GRANTS_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import {
   KEEPS_FRAMES_VARIABLE,
@@ -43,7 +44,8 @@ const COMMON_VARIABLES = [
 
 Deno.test("the entry programs read exactly the variables that the worker sets", () => {
   for (const program of ["sleap_nn_entry", "sleap_rtc_rank"]) {
-    deepEqual(variablesOf(program), new Set([...COMMON_VARIABLES, FRAME_CACHE_VARIABLE]));
+    const limits = [FRAME_CACHE_VARIABLE, LOADERS_VARIABLE];
+    deepEqual(variablesOf(program), new Set([...COMMON_VARIABLES, ...limits]));
   }
   const own = [ALONE_VARIABLE, GRANTS_VARIABLE, KEEPS_FRAMES_VARIABLE, TRIAL_MODEL_VARIABLE];
   deepEqual(variablesOf("predict"), new Set([...COMMON_VARIABLES, ...own]));

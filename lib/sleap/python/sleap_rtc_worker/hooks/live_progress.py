@@ -13,7 +13,8 @@ import math
 import os
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import Future, wait
 from pathlib import Path
 from typing import Any
 
@@ -113,8 +114,11 @@ class LiveFiles:
 
 
 @contextlib.contextmanager
-def reporting_live(trainer: Any) -> Iterator[None]:
-    """Surrounds the fit of a Lightning trainer. It reports only if the worker has a live folder."""
+def reporting_live(trainer: Any, drawings: Mapping[int, Sequence[Future[Any]]]) -> Iterator[None]:
+    """Surrounds the fit of a Lightning trainer. It reports only if the worker has a live folder.
+
+    `drawings` has the previews that are drawn in the background, by epoch.
+    """
     if "SLEAP_RTC_LIVE" not in os.environ:
         yield
         return
@@ -124,6 +128,7 @@ def reporting_live(trainer: Any) -> Iterator[None]:
     class Reporter(Checkpoint):  # type: ignore[misc]
         def __init__(self, files: "LiveFiles | None") -> None:
             self.files, self.due, self.has_started = files, 0.0, False
+            self.ended: list[tuple[int, Sequence[object]]] = []
 
         def on_train_start(self, trainer: Any, module: Any) -> None:
             self.has_started = True
@@ -143,6 +148,7 @@ def reporting_live(trainer: Any) -> Iterator[None]:
             self, trainer: Any, module: Any, outputs: Any, batch: Any, index: int
         ) -> None:
             self.report(trainer, index + 1)
+            self.add_ended_epochs(patience_s=0)
             is_due = time.monotonic() >= self.due or index + 1 >= trainer.num_training_batches
             if not (self.files and is_due and isinstance(outputs, dict) and "loss" in outputs):
                 return
@@ -157,14 +163,24 @@ def reporting_live(trainer: Any) -> Iterator[None]:
                 return
             losses = [metrics.get(f"{s}/loss", metrics.get(f"{s}_loss")) for s in ("train", "val")]
             cells = ["" if loss is None else float(loss) for loss in losses]
-            # A client that sees the epoch must find its previews.
-            self.files.attempt(self.files.add_previews, trainer.current_epoch)
-            self.files.attempt(self.files.add_epoch, trainer.current_epoch, *cells)
+            self.ended.append((trainer.current_epoch, cells))
+            self.add_ended_epochs(patience_s=0)
+
+        def add_ended_epochs(self, patience_s: "float | None") -> None:
+            """A client that sees an epoch must find its previews."""
+            while self.files and self.ended:
+                epoch, cells = self.ended[0]
+                if wait(drawings.get(epoch, []), patience_s).not_done:
+                    return
+                self.files.attempt(self.files.add_previews, epoch)
+                self.files.attempt(self.files.add_epoch, epoch, *cells)
+                del self.ended[0]
 
     live, model = Path(os.environ["SLEAP_RTC_LIVE"]), Path(trainer.checkpoint_callback.dirpath)
     reporter = Reporter(LiveFiles(live, model) if trainer.is_global_zero else None)
     trainer.callbacks.append(reporter)
     yield
+    reporter.add_ended_epochs(patience_s=None)
     if reporter.files:
         report_phase("evaluating")
         count_evaluation()

@@ -9,6 +9,7 @@ import signal
 from collections.abc import MutableSequence
 from typing import Any
 
+from ..shortcuts.loader_processes import loading_in_processes
 from ..upstream.availability import fits
 from ..upstream.patching import Function, intercept, patch
 from .live_progress import reporting_live
@@ -67,5 +68,6 @@ def hook_training(request: str, has_ranks: bool) -> None:
         if has_ranks:
             trainer.callbacks.insert(0, stop_together(request))
         trainer.callbacks.insert(0, save_plain_schedules())
-        with reporting_live(trainer):
-            fit_resumably(plain, trainer, *args, **options)
+        with loading_in_processes(trainer, args) as loading:
+            with reporting_live(trainer, loading.drawings):
+                fit_resumably(plain, trainer, *loading.args, **options)
