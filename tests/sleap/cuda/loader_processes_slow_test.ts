@@ -80,7 +80,7 @@ Deno.test("loader processes: a training on a GPU", options, async (test) => {
   await test.step("learns the same after a shutdown, on a worker with one core", () => {
     const lost = training("lost");
     const moved = training("moved");
-    deepEqual([lost.status, lost.survivors, moved.loaders], [143, 0, 1]);
+    deepEqual([lost.status, lost.loaders, lost.survivors, moved.loaders], [143, 3, 0, 1]);
     doesNotMatch(lost.log, /loader process has ended/);
     deepEqual(moved.batches, pooled.batches.slice(pooled.batches.length / 2));
     equal(moved.weights, pooled.weights);

@@ -79,6 +79,10 @@ def create_pool(functions: Sequence[Function], device: Any, is_pinned: bool) -> 
     def copy(tensor: Any) -> Any:
         return torch.empty_like(tensor, pin_memory=is_pinned).copy_(tensor)
 
+    # A GPU that is full or taken must fail the job here. In the check, it would be the pool's fault.
+    if is_pinned:
+        torch.cuda.set_device(device)
+        copy(torch.zeros(1))
     return LoaderPool(functions, copy, start_thread)
 
 
