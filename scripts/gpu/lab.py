@@ -118,10 +118,10 @@ class Lab:
         finally:
             holder.kill()
 
-    def labels(self) -> Path:
-        path = Path("animals.pkg.slp").resolve()
+    def labels(self, animals: int = 2) -> Path:
+        path = Path(f"animals{animals}.pkg.slp").resolve()
         if not path.exists():
-            scene.write_labels(path, self._clip(), self.size.pixels)
+            scene.write_labels(path, self._clip(), self.size.pixels, animals)
         return path
 
     def video(self, name: str, frames: int) -> Path:

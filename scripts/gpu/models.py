@@ -1,6 +1,5 @@
 """Trains the models that the other checks predict with. They are kept for later parts."""
 
-import os
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -9,14 +8,21 @@ from lab import Lab, emptied
 from omegaconf import OmegaConf
 from process import Process
 
-MODEL_TYPES = {"topdown": ["centroid", "centered_instance"], "bottomup": ["bottomup"]}
-LOADERS_MAX = 12
+MODEL_TYPES = {
+    "single": ["single_instance"],
+    "topdown": ["centroid", "centered_instance"],
+    "bottomup": ["bottomup"],
+}
+
+
+def labels_for(lab: Lab, pipeline: str) -> Path:
+    return lab.labels(animals=1 if pipeline == "single" else 2)
 
 
 def write_configs(lab: Lab, pipeline: str, changes: Mapping[str, Any]) -> list[Path]:
     """Returns the files with a pipeline's default configurations, after `changes`."""
     folder = emptied(f"configs_{pipeline}")
-    command = ["train", lab.labels(), "--type", pipeline, "--write-config", folder]
+    command = ["train", labels_for(lab, pipeline), "--type", pipeline, "--write-config", folder]
     lab.start("write-config", lab.program, *command).finish()
     paths = [folder / f"{model}.yaml" for model in MODEL_TYPES[pipeline]]
     for path in paths:
@@ -28,10 +34,7 @@ def write_configs(lab: Lab, pipeline: str, changes: Mapping[str, Any]) -> list[P
 
 
 def start_training(lab: Lab, pipeline: str, epochs: int, output: Path) -> Process:
-    """Starts a training that learns quickly, because loader processes keep the GPU busy."""
-    loaders = min(LOADERS_MAX, len(os.sched_getaffinity(0)) - 1)
-    changes = {**lab.size.learning, "trainer_config.train_data_loader.num_workers": loaders}
-    configs = [f"--config={path}" for path in write_configs(lab, pipeline, changes)]
+    configs = [f"--config={path}" for path in write_configs(lab, pipeline, lab.size.learning)]
     lab.worker()
     return lab.submit("train", lab.labels(), *configs, "--epochs", epochs, "--output", output)
 

@@ -70,13 +70,13 @@ def write_clip(path: Path, pixels: int) -> None:
         file.mux(stream.encode())
 
 
-def write_labels(path: Path, clip: Path, pixels: int) -> None:
+def write_labels(path: Path, clip: Path, pixels: int, animals: int) -> None:
     """Writes a package with the first frames. From a video, sleap-nn would seek for each sample."""
     video = sio.load_video(str(clip))
     skeleton = sio.Skeleton(list(PARTS), EDGES)
     frames = [
         sio.LabeledFrame(video, number, [sio.Instance.from_numpy(pose, skeleton) for pose in poses])
-        for number, poses in enumerate(true_poses(pixels)[:LABELLED_FRAMES])
+        for number, poses in enumerate(true_poses(pixels)[:LABELLED_FRAMES, :animals])
     ]
     sio.Labels(frames).save(str(path), embed="user", verbose=False)
 
