@@ -86,13 +86,13 @@ def create_pool(functions: Sequence[Function], device: Any, is_pinned: bool) -> 
     return LoaderPool(functions, copy, start_thread)
 
 
-def is_same_batch(one: dict[str, Any], other: dict[str, Any]) -> bool:
-    import torch
-
-    return one.keys() == other.keys() and all(
-        is_identical(value, other[key]) if torch.is_tensor(value) else value == other[key]
-        for key, value in one.items()
-    )
+def is_same(one: Any, other: Any) -> bool:
+    """A batch may also have lists and names."""
+    if isinstance(one, dict):
+        return is_same(list(one.items()), list(other.items()))
+    if isinstance(one, (list, tuple)):
+        return len(one) == len(other) and all(map(is_same, one, other))
+    return is_identical(one, other) if hasattr(one, "shape") else bool(one == other)
 
 
 def start_checked(pool: LoaderPool, splits: Sequence[NumberedBatches]) -> bool:
@@ -121,7 +121,7 @@ def start_checked(pool: LoaderPool, splits: Sequence[NumberedBatches]) -> bool:
     except Exception as error:  # noqa: BLE001 - this process has succeeded, so the job can continue
         turn_off(SHORTCUT, f"the first batch has failed with {error!r}")
         return False
-    if not all(map(is_same_batch, expected, found)):
+    if not is_same(expected, found):
         turn_off(SHORTCUT, "the first batch differs from sleap-nn's")
         return False
     print(f"Loader processes: {len(pool)}", flush=True)
@@ -129,7 +129,9 @@ def start_checked(pool: LoaderPool, splits: Sequence[NumberedBatches]) -> bool:
 
 
 @contextlib.contextmanager
-def drawing_in(pool: LoaderPool, draw: Function) -> Iterator[Mapping[int, list[Future[Any]]]]:
+def drawing_in(
+    pool: LoaderPool, draws: Mapping[Any, Function]
+) -> Iterator[Mapping[int, list[Future[Any]]]]:
     """The trainer still runs the network for a preview. Matplotlib's share takes far longer."""
     drawings = collections.defaultdict(list)
 
@@ -137,7 +139,8 @@ def drawing_in(pool: LoaderPool, draw: Function) -> Iterator[Mapping[int, list[F
         if not drawing.cancelled() and (error := drawing.exception()):
             print(f"A preview is missing: {error!r}", file=sys.stderr)
 
-    def draw_later(_callback: Any, data: Any, prefix: str, epoch: int) -> None:
+    def draw_later(viewer: Any, data: Any, prefix: str, epoch: int) -> None:
+        draw = draws[viewer]
         if len(pool) == 0:
             draw(data, prefix, epoch)
             return
@@ -168,14 +171,14 @@ def loading_in_processes(trainer: Any, args: Sequence[Any]) -> Iterator[Loading]
 
         splits = [NumberedBatches(loader, trainer, at) for at, loader in enumerate(loaders)]
         viewers = [one for one in trainer.callbacks if isinstance(one, UnifiedVizCallback)]
-        draws = [viewer._save_local_viz for viewer in viewers]
+        draws = {viewer: viewer._save_local_viz for viewer in viewers}
         device = trainer.strategy.root_device
         is_pinned = device.type == "cuda" and loaders[0].pin_memory
-        pool = create_pool([*(split.load for split in splits), *draws], device, is_pinned)
+        pool = create_pool([*(split.load for split in splits), *draws.values()], device, is_pinned)
         with contextlib.closing(pool):
             if start_checked(pool, splits):
                 pooled = [PooledLoader(split, pool) for split in splits]
-                with drawing_in(pool, *draws) if draws else contextlib.nullcontext({}) as drawings:
+                with drawing_in(pool, draws) as drawings:
                     yield Loading([args[0], *pooled], drawings)
                 return
     yield Loading(args, {})
