@@ -73,7 +73,7 @@ def write_clip(path: Path, pixels: int) -> None:
 def write_labels(path: Path, clip: Path, pixels: int, animals: int) -> None:
     """Writes a package with the first frames. From a video, sleap-nn would seek for each sample."""
     video = sio.load_video(str(clip))
-    skeleton = sio.Skeleton(list(PARTS), EDGES)
+    skeleton = sio.Skeleton(list(PARTS), list(EDGES))
     frames = [
         sio.LabeledFrame(video, number, [sio.Instance.from_numpy(pose, skeleton) for pose in poses])
         for number, poses in enumerate(true_poses(pixels)[:LABELLED_FRAMES, :animals])

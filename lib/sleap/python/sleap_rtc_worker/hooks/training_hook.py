@@ -68,6 +68,6 @@ def hook_training(request: str, has_ranks: bool) -> None:
         if has_ranks:
             trainer.callbacks.insert(0, stop_together(request))
         trainer.callbacks.insert(0, save_plain_schedules())
-        with loading_in_processes(trainer, args) as loading:
-            with reporting_live(trainer, loading.drawings):
-                fit_resumably(plain, trainer, *loading.args, **options)
+        loading = loading_in_processes(trainer, args)
+        with loading as (fit_args, drawings), reporting_live(trainer, drawings):
+            fit_resumably(plain, trainer, *fit_args, **options)
