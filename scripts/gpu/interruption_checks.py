@@ -4,8 +4,7 @@ from pathlib import Path
 
 from checking import report, require
 from lab import Lab, emptied, job_id
-from poses import require_same
-from predictions import expected, job_poses, own_differences, start_job
+from predictions import job_poses, require_undisturbed, start_job
 from process import Process
 
 
@@ -16,7 +15,6 @@ def predicted_frames(job: Process) -> list[int]:
 
 def start_long_job(lab: Lab, name: str) -> tuple[Process, Path, Path]:
     """Returns a job that has predicted some frames, with its video and its output folder."""
-    own_differences(lab, "topdown")
     video = lab.video(name, lab.size.frames)
     output = emptied(name)
     job = start_job(lab, "topdown", video, output)
@@ -27,9 +25,8 @@ def start_long_job(lab: Lab, name: str) -> tuple[Process, Path, Path]:
 
 def require_whole(lab: Lab, job: Process, output: Path) -> None:
     found = job_poses(lab, job, output, lab.size.frames)
-    by_run, _ = own_differences(lab, "topdown")
-    require_same("The result", found, expected(lab, "topdown")[0], by_run)
     lab.card.await_free()
+    require_undisturbed(lab, "The result", found)
 
 
 def stop_and_resume(lab: Lab) -> None:

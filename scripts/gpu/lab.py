@@ -22,9 +22,12 @@ time.sleep(3600)"""
 
 
 class Lab:
-    def __init__(self, program: Path, sleap_nn: Path, logs: Path, size: Size) -> None:
+    def __init__(
+        self, program: Path, sleap_nn: Path, peer: Path | None, logs: Path, size: Size
+    ) -> None:
         self.program = program
         self.sleap_nn = sleap_nn
+        self.peer = peer
         self.logs = logs
         self.size = size
         self.card = Card()
@@ -37,15 +40,15 @@ class Lab:
             if not name.startswith(("SLEAP_RTC_", "XDG_"))
         }
         self.variables = {**own, "HOME": str(self.home), "CUDA_VISIBLE_DEVICES": self.card.uuid}
-        self._count = len(list(logs.glob("*.out")))
+        self.command_count = len(list(logs.glob("*.out")))
         self._commands: list[Process] = []
         self._worker: Process | None = None
         # The processes that have outlived their worker.
         self._orphans: list[Any] = []
 
     def start(self, name: str, *command: object, **variables: str) -> Process:
-        self._count += 1
-        log = self.logs / f"{self._count:03}-{name}"
+        self.command_count += 1
+        log = self.logs / f"{self.command_count:03}-{name}"
         self._commands.append(Process(command, log, {**self.variables, **variables}))
         return self._commands[-1]
 
@@ -118,21 +121,22 @@ class Lab:
         finally:
             holder.kill()
 
-    def labels(self, animals: int = 2) -> Path:
-        path = Path(f"animals{animals}.pkg.slp").resolve()
+    def labels(self, animals: int = 2, is_grey: bool = True) -> Path:
+        clip = self._clip(is_grey)
+        path = clip.with_name(f"{clip.stem}{animals}.pkg.slp")
         if not path.exists():
-            scene.write_labels(path, self._clip(), self.size.pixels, animals)
+            scene.write_labels(path, clip, self.size.pixels, animals)
         return path
 
-    def video(self, name: str, frames: int) -> Path:
+    def video(self, name: str, frames: int, is_grey: bool = True) -> Path:
         path = Path(f"{name}.mp4").resolve()
-        scene.write_video(path, self._clip(), frames)
+        scene.write_video(path, self._clip(is_grey), frames)
         return path
 
-    def _clip(self) -> Path:
-        path = Path("animals.mp4").resolve()
+    def _clip(self, is_grey: bool) -> Path:
+        path = Path("grey.mp4" if is_grey else "colour.mp4").resolve()
         if not path.exists():
-            scene.write_clip(path, self.size.pixels)
+            scene.write_clip(path, self.size.pixels, is_grey)
         return path
 
 

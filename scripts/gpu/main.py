@@ -16,6 +16,7 @@ import epoch_checks
 import interruption_checks
 import memory_checks
 import prediction_checks
+import speed_checks
 import training_checks
 from checking import CheckFailed, report
 from lab import Lab
@@ -30,6 +31,8 @@ PARTS: dict[str, Sequence[Check]] = {
     "prediction": prediction_checks.CHECKS,
     "memory": memory_checks.CHECKS,
     "epochs": epoch_checks.CHECKS,
+    **speed_checks.PARTS,
+    **speed_checks.PEER_PARTS,
     "interruption": interruption_checks.CHECKS,
 }
 
@@ -73,14 +76,17 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog=".ci/gpu")
     parser.add_argument("parts", nargs="*", metavar="PART", help=", ".join(PARTS))
     parser.add_argument("--rehearse", action="store_true", help="imitate the GPU, at a small size")
+    parser.add_argument("--peer", type=Path, help="sleap-nn 0.4, to time jobs beside it too")
     for name in "program", "sleap-nn", "logs", "folder":
         parser.add_argument(f"--{name}", type=Path, required=True, help=argparse.SUPPRESS)
     args = parser.parse_args()
     if unknown := set(args.parts) - set(PARTS):
         parser.error(f"unknown part {min(unknown)}. The parts are: {', '.join(PARTS)}")
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    peer = args.peer and args.peer.absolute()
     os.chdir(args.folder)
-    lab = Lab(args.program, args.sleap_nn, args.logs, REHEARSAL if args.rehearse else REAL)
+    lab = Lab(args.program, args.sleap_nn, peer, args.logs, REHEARSAL if args.rehearse else REAL)
+    usual = [part for part in PARTS if peer or part not in speed_checks.PEER_PARTS]
     packages = ", ".join(f"{name} {version(name)}" for name in ("sleap-nn", "sleap-io", "torch"))
     card = f"{lab.card.text('name')}, driver {lab.card.text('driver_version')}"
     print(f"{card}, {len(os.sched_getaffinity(0))} cores, {packages}")
@@ -88,7 +94,7 @@ def main() -> int:
         print("The GPU is imitated, so no time below says anything about a real one.")
     results: list[bool] = []
     try:
-        for part in args.parts or PARTS:
+        for part in args.parts or usual:
             print(f"\n== {part}", flush=True)
             since = time.monotonic()
             results += [passes(check, lab) for check in PARTS[part]]

@@ -8,7 +8,10 @@ from lab import Lab, emptied
 from omegaconf import OmegaConf
 from process import Process
 
+# The pipeline that is trained on colour video.
+COLOUR = "topdown_colour"
 MODEL_TYPES = {
+    COLOUR: ["centroid", "centered_instance"],
     "single": ["single_instance"],
     "topdown": ["centroid", "centered_instance"],
     "bottomup": ["bottomup"],
@@ -16,13 +19,14 @@ MODEL_TYPES = {
 
 
 def labels_for(lab: Lab, pipeline: str) -> Path:
-    return lab.labels(animals=1 if pipeline == "single" else 2)
+    return lab.labels(animals=1 if pipeline == "single" else 2, is_grey=pipeline != COLOUR)
 
 
 def write_configs(lab: Lab, pipeline: str, changes: Mapping[str, Any]) -> list[Path]:
     """Returns the files with a pipeline's default configurations, after `changes`."""
     folder = emptied(f"configs_{pipeline}")
-    command = ["train", labels_for(lab, pipeline), "--type", pipeline, "--write-config", folder]
+    kind = "topdown" if pipeline == COLOUR else pipeline
+    command = ["train", labels_for(lab, pipeline), "--type", kind, "--write-config", folder]
     lab.start("write-config", lab.program, *command).finish()
     paths = [folder / f"{model}.yaml" for model in MODEL_TYPES[pipeline]]
     for path in paths:
@@ -36,7 +40,9 @@ def write_configs(lab: Lab, pipeline: str, changes: Mapping[str, Any]) -> list[P
 def start_training(lab: Lab, pipeline: str, epochs: int, output: Path) -> Process:
     configs = [f"--config={path}" for path in write_configs(lab, pipeline, lab.size.learning)]
     lab.worker()
-    return lab.submit("train", lab.labels(), *configs, "--epochs", epochs, "--output", output)
+    return lab.submit(
+        "train", labels_for(lab, pipeline), *configs, "--epochs", epochs, "--output", output
+    )
 
 
 def models_in(folder: Path) -> list[Path]:

@@ -2,17 +2,22 @@
 
 from functools import cache
 from pathlib import Path
+from typing import NamedTuple
 
-from card import BusyMeter
 from checking import report
 from lab import Lab, emptied
 from models import trained
-from poses import Difference, Poses, difference, read_poses
+from poses import Difference, Poses, difference, read_poses, require_close, require_same
 from process import Process
 
-# The length of the videos on which sleap-nn is compared with itself.
+# The length of the videos on which sleap-nn is compared with itself, and with jobs.
 SHORT_FRAMES = 1000
 OTHER_BATCH_SIZE = 3
+
+
+class OwnDifferences(NamedTuple):
+    by_run: Difference
+    without_tf32: Difference
 
 
 def start_job(lab: Lab, pipeline: str, videos: Path, output: Path, *flags: object) -> Process:
@@ -22,10 +27,9 @@ def start_job(lab: Lab, pipeline: str, videos: Path, output: Path, *flags: objec
     return lab.submit("track", videos, *models, *tracking, "--output", output, *flags)
 
 
-def start_direct(lab: Lab, pipeline: str, video: Path, output: Path, *flags: object) -> Process:
+def direct_args(lab: Lab, pipeline: str, video: Path, output: Path) -> list[object]:
     models = [f"--model_paths={folder}" for folder in trained(lab, pipeline)]
-    tracking = ["--tracking", "--max_tracks", 2]
-    return lab.direct("predict", "-i", video, *models, *tracking, "-o", output, *flags)
+    return ["predict", "-i", video, *models, "--tracking", "--max_tracks", 2, "-o", output]
 
 
 def job_poses(lab: Lab, job: Process, output: Path, frames: int) -> Poses:
@@ -36,33 +40,46 @@ def job_poses(lab: Lab, job: Process, output: Path, frames: int) -> Poses:
 
 
 @cache
-def expected(lab: Lab, pipeline: str) -> tuple[Poses, float]:
-    """Returns sleap-nn's poses for the long video, and its seconds. A shorter one starts the same."""
-    frames = lab.size.frames
-    video = lab.video("direct", frames)
-    output = Path(f"{pipeline}.slp")
-    trained(lab, pipeline)
-    with BusyMeter(lab.card) as meter:
-        seconds = start_direct(lab, pipeline, video, output).finish()
-    report(f"sleap-nn, {pipeline}: {seconds:.1f} s, {frames / seconds:.0f} frames/s, {meter}")
-    return read_poses(output, frames), seconds
+def expected(lab: Lab, pipeline: str) -> tuple[Poses, OwnDifferences]:
+    """Returns sleap-nn's poses, and how much it differs from itself. Any video starts the same."""
+    video, folder = lab.video("direct", SHORT_FRAMES), emptied("direct")
+    folder.mkdir()
+
+    def start(name: str, *flags: object, **variables: str) -> Process:
+        args = direct_args(lab, pipeline, video, folder / f"{name}.slp")
+        return lab.start("sleap-nn-predict", lab.sleap_nn, *args, *flags, **variables)
+
+    runs = {
+        "first": start("first"),
+        "again": start("again"),
+        "batch": start("batch", "--batch_size", OTHER_BATCH_SIZE),
+        "exact": start("exact", NVIDIA_TF32_OVERRIDE="0"),
+    }
+    for run in runs.values():
+        run.finish()
+    poses, *others = (read_poses(folder / f"{name}.slp", SHORT_FRAMES) for name in runs)
+    by_run, by_batch, without_tf32 = (difference(other, poses) for other in others)
+    report(f"sleap-nn, {pipeline}, in two runs: {by_run}")
+    report(f"sleap-nn, {pipeline}, at batch sizes 4 and {OTHER_BATCH_SIZE}: {by_batch}")
+    report(f"sleap-nn, {pipeline}, with and without TF32: {without_tf32}")
+    return poses, OwnDifferences(by_run, without_tf32)
+
+
+def require_like_sleap_nn(lab: Lab, pipeline: str, what: str, found: Poses) -> None:
+    poses, own = expected(lab, pipeline)
+    require_close(what, found, poses, own.without_tf32, lab.size.pixels)
 
 
 @cache
-def own_differences(lab: Lab, pipeline: str) -> tuple[Difference, Difference]:
-    """Returns how much sleap-nn differs from itself: in another run, and at another batch size."""
-    poses = expected(lab, pipeline)[0].first(SHORT_FRAMES)
-    video = lab.video("direct_short", SHORT_FRAMES)
-    folder = emptied("again")
-    folder.mkdir()
-    runs = [
-        start_direct(lab, pipeline, video, folder / "run.slp"),
-        start_direct(lab, pipeline, video, folder / "batch.slp", "--batch_size", OTHER_BATCH_SIZE),
-    ]
-    for run in runs:
-        run.finish()
-    by_run = difference(poses, read_poses(folder / "run.slp", SHORT_FRAMES))
-    by_batch = difference(poses, read_poses(folder / "batch.slp", SHORT_FRAMES))
-    report(f"sleap-nn, {pipeline}, in two runs: {by_run}")
-    report(f"sleap-nn, {pipeline}, at batch sizes 4 and {OTHER_BATCH_SIZE}: {by_batch}")
-    return by_run, by_batch
+def undisturbed(lab: Lab, pipeline: str) -> Poses:
+    """Returns the poses of a job on the long video."""
+    output = emptied(f"undisturbed_{pipeline}")
+    job = start_job(lab, pipeline, lab.video(f"undisturbed_{pipeline}", lab.size.frames), output)
+    found = job_poses(lab, job, output, lab.size.frames)
+    lab.card.await_free()
+    return found
+
+
+def require_undisturbed(lab: Lab, what: str, found: Poses) -> None:
+    allowed = expected(lab, "topdown")[1].by_run
+    require_same(what, found, undisturbed(lab, "topdown"), allowed)

@@ -51,12 +51,12 @@ def draw(picture: Any, pose: Any) -> None:
             cv2.circle(picture, places[name], radius << SHIFT, brightness, -1, cv2.LINE_AA, SHIFT)
 
 
-def write_clip(path: Path, pixels: int) -> None:
-    """Writes one lap in grey, with a camera's noise, which is what makes a video slow to decode."""
+def write_clip(path: Path, pixels: int, is_grey: bool) -> None:
+    """Writes one lap with a camera's noise, which is what makes a video slow to decode."""
     random = np.random.default_rng(0)
     noise = random.normal(0, NOISE_LEVELS, (2 * pixels, 2 * pixels)).round().astype(np.int8)
     floor = cv2.resize(random.integers(70, 90, (8, 8), np.uint8), (pixels, pixels))
-    chroma = np.full((pixels // 2, pixels), 128, np.uint8)
+    chroma = np.full((pixels // 2, pixels), 128 if is_grey else 140, np.uint8)
     with av.open(str(path), "w") as file:
         stream = file.add_stream("libx264", RATE, options=ENCODING, width=pixels, height=pixels)
         for poses in true_poses(pixels):

@@ -7,6 +7,8 @@ class Size(NamedTuple):
     pixels: int
     # The length of the long video. Tracking overlaps with predicting from 1,000 frames on.
     frames: int
+    # The videos of the batch that is timed.
+    videos: int
     # The epochs after which a model finds the animals.
     epochs: int
     # The steps of an epoch that is timed.
@@ -18,7 +20,8 @@ class Size(NamedTuple):
 
 REAL = Size(
     pixels=1024,
-    frames=6000,
+    frames=18_000,
+    videos=50,
     epochs=10,
     timed_steps=30,
     network={},
@@ -27,6 +30,7 @@ REAL = Size(
 REHEARSAL = Size(
     pixels=160,
     frames=1500,
+    videos=2,
     epochs=4,
     timed_steps=3,
     network={"model_config.backbone_config.unet.filters": 8},

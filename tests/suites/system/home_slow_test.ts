@@ -31,8 +31,9 @@ Deno.test("e2e: two trainings with the same name both save a model beside the pr
     await stage.worker("gpu");
     const file = await project(stage);
     // Both get the same name, as if two people had started them in the same second.
-    const same = ["train", file, ...DEMO, "--run-name", "same"];
-    const both = [stage.lab.start(same), stage.lab.start(same)];
+    // Identical commands would share one job.
+    const same = ["train", file, "--runner", "demo", "--run-name", "same"];
+    const both = ["2", "3"].map((epochs) => stage.lab.start([...same, "--epochs", epochs]));
     await Promise.all(both.map((training) => endsWith(training, 0, HANG_MS)));
     const [first = "", second = "", ...others] = await names(join(stage.folder, "models"));
     assert.deepEqual(others, []);
