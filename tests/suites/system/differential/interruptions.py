@@ -149,7 +149,7 @@ def watch_predictions(folder: Path) -> None:
     from sleap_io.io import slp
     from sleap_nn.tracking.tracker import Tracker
     from sleap_rtc_worker import prediction
-    from sleap_rtc_worker.prediction import job, network, records
+    from sleap_rtc_worker.prediction import job, recording, records
     from sleap_rtc_worker.stage import progress
 
     steps, calls = folder / STEPS, collections.Counter[str]()
@@ -200,7 +200,7 @@ def watch_predictions(folder: Path) -> None:
     after(os, "fsync", lambda *_args: reach("a checkpoint"))
     after(Tracker, "track", on_track)
     after(slp, "write_metadata", on_save)
-    after(network, "pack_batch", lambda *_args: calls.update(["pack"]))
+    after(recording, "pack_batch", lambda *_args: calls.update(["pack"]))
     after(records.Records, "add", on_add)
     after(prediction.follower, "Follower", lambda *_args: note("followed", []))
 
