@@ -14,6 +14,7 @@ import av
 import numpy as np
 import sleap_io as sio
 import torch
+from sleap_rtc_worker.prediction import network
 from sleap_rtc_worker.shortcuts import grouping_thread, parallel_reading
 
 sys.path.append(str(Path(__file__).parents[1] / "runner"))
@@ -106,14 +107,14 @@ def in_shards(args):
 
 
 def independence():
-    """Returns what differs from a run with one decoder, and the sizes that the runs record."""
+    """Returns what differs from a run with the plain reader, and the sizes that the runs record."""
     args = arguments(PAIR, 3, 0.5, long_video(), "--max_instances", "2", *CUDA)
-    expected, log = run(args, cores=1)
-    assert "decoders" not in log
+    with mock.patch.object(network, "plan_reading", return_value=None):
+        expected, _ = run(args)
     networks = {"default": network_of()}
     runs = {}
-    for cores in (3, 16):
-        runs[f"{cores} cores"], log = run(args, cores=cores)
+    for cores in (1, 16):
+        runs[f"cores: {cores}"], log = run(args, cores=cores)
         assert "decoders" in log and "one decoder" not in log, log
     with mock.patch.object(parallel_reading, "digest_of", id):
         runs["doubted seek"], log = run(args)

@@ -39,8 +39,8 @@ Deno.test(
         streamed: { ...same, is_streamed: true },
         threads: ["MainThread"],
         independent: {
-          "3 cores": [],
-          "16 cores": [],
+          "cores: 1": [],
+          "cores: 16": [],
           "doubted seek": [],
           interrupted: [],
           shards: [],

@@ -320,8 +320,8 @@ def with_several_decoders(predicted):
         differing = [line for line in LINES if predict(line, "mps") != predicted[line]]
     return {
         "differing": differing,
-        "used": LOG.getvalue().count("Reading the video with"),
-        "given_up": LOG.getvalue().count("Reading with one decoder"),
+        "used": LOG.getvalue().count("Video decoders"),
+        "given_up": LOG.getvalue().count("with one decoder"),
     }
 
 

@@ -166,8 +166,9 @@ class OpenCvDecoder:
         is_read = self._advance(self._capture, packets_left)
         return self._capture.get(self._cv2.CAP_PROP_POS_MSEC) if is_read else None
 
-    def image(self) -> Any:
-        return self._capture.retrieve()[1][..., ::-1]
+    def image(self, spare: Any = None) -> Any:
+        """May overwrite a `spare` one. Getting new memory from the system takes a tenth of the time."""
+        return self._capture.retrieve(None if spare is None else spare[..., ::-1])[1][..., ::-1]
 
     def seek(self, time: float, margin: int) -> None:
         estimate = round(time / 1000 * self._capture.get(self._cv2.CAP_PROP_FPS))
@@ -215,7 +216,7 @@ class PyAvDecoder:
             return None
         return float((self._frame.pts or 0) - self._origin) * self._tick
 
-    def image(self) -> Any:
+    def image(self, spare: Any = None) -> Any:
         return self._frame.to_ndarray(format="rgb24")
 
     def seek(self, time: float, margin: int) -> None:

@@ -11,6 +11,7 @@
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import math
 import queue
@@ -63,15 +64,26 @@ def digest_of(picture: Picture | None) -> int | None:
     return zlib.crc32(np.ascontiguousarray(pixels[..., :: -1 if pixels.strides[-1] < 0 else 1]))
 
 
-def read_soundly(cursor: FrameCursor, frame: int) -> Any:
-    cursor.move_to(frame)
-    # A seek that has failed goes back to the start, from where one decoder is the fastest.
-    has_rewound = cursor.position <= 1 and frame > NEAR_FRAMES + SEEK_LEAD
-    if has_rewound or not cursor.decode_to(frame + 1):
-        raise Doubt
-    if cursor.decoder.take_failure() or cursor.decoder.take_complaint():
-        raise Doubt
-    return cursor.decoder.image()
+class StretchDecoder:
+    """Raises `Doubt` in place of judging damage."""
+
+    def __init__(self, cursor: FrameCursor, size: int) -> None:
+        self._cursor = cursor
+        self._first_seek = min(cursor.key_frames()[1:], default=math.inf) + SEEK_LEAD
+        # A batch, the frame that ends it, and the one after a stretch may still be in use.
+        self._recent: collections.deque[Any] = collections.deque([None] * (size + 2))
+
+    def read(self, frame: int) -> Any:
+        cursor = self._cursor
+        cursor.move_to(frame)
+        # A seek that has failed goes back to the start, from where one decoder is the fastest.
+        has_rewound = cursor.position <= 1 and frame >= self._first_seek
+        if has_rewound or not cursor.decode_to(frame + 1):
+            raise Doubt
+        if cursor.decoder.take_failure() or cursor.decoder.take_complaint():
+            raise Doubt
+        self._recent.append(cursor.decoder.image(spare=self._recent.popleft()))
+        return self._recent[-1]
 
 
 class ParallelReading:
@@ -88,17 +100,17 @@ class ParallelReading:
         self._has_ended = False
 
     def batches(self, as_batch: Callable[[list[Picture]], Any]) -> Generator[Any]:
-        print(f"Reading the video with {len(self._cursors)} decoders", flush=True)
+        print(f"Video decoders: {len(self._cursors)}", flush=True)
         ready: queue.PriorityQueue[tuple[float, int, Any]] = queue.PriorityQueue()
         places = [threading.Semaphore(BATCHES_EACH - 1) for _ in self._cursors]
         stretches = iter(self._stretches)
 
         def decode(index: int, cursor: FrameCursor) -> None:
+            decoder = StretchDecoder(cursor, self._size)
             try:
                 for stretch in stretches:
-                    for pictures in self._read(stretch, cursor):
+                    for pictures in self._read(stretch, decoder):
                         ready.put((pictures[0].position, index, as_batch(pictures)))
-                        pictures.clear()
                         places[index].acquire()
                         if self._has_ended:
                             return
@@ -149,11 +161,13 @@ class ParallelReading:
 
     def _give_up(self, reason: str) -> None:
         self._reader.continue_at(frame := int(self._reader.frames[self.position]))
-        print(f"Reading with one decoder from frame {frame}, because {reason}", flush=True)
+        print(
+            f"Checking for damage with one decoder from frame {frame}, because {reason}", flush=True
+        )
 
-    def _read(self, stretch: Integers, cursor: FrameCursor) -> Generator[list[Picture]]:
+    def _read(self, stretch: Integers, decoder: StretchDecoder) -> Generator[list[Picture]]:
         start, stop = int(stretch[0]), int(stretch[-1]) + 1
-        reader = self._reader.reading_with(lambda frame: read_soundly(cursor, frame))
+        reader = self._reader.reading_with(decoder.read)
         self._readers[start] = reader
         for pictures in group(reader, stretch, self._size):
             if pictures[0].position == start:
@@ -166,14 +180,16 @@ class ParallelReading:
 def plan_reading(
     reader: CountedPictures, missing: Integers, size: int, cores: int
 ) -> ParallelReading | None:
-    """Returns None if one decoder is as fast, or if only the reader itself can read the frames."""
+    """Returns None if the reader itself is as fast, or if only that can read the frames."""
     frames = reader.frames
-    is_range = len(missing) > 0 and frames[-1] - frames[0] == len(frames) - 1
-    # A decoder also holds the pictures of which it makes a batch.
+    is_long_range = (
+        len(missing) >= 2 * STRETCH_FRAMES_MIN and frames[-1] - frames[0] == len(frames) - 1
+    )
+    # A decoder also keeps the pictures of which it makes a batch.
     bytes_each = 3 * reader.pixel_count * ((BATCHES_EACH + 1) * size + KEPT_PICTURES)
     # One core drives the GPU.
-    count = min(cores - 1, MEMORY_BYTES // bytes_each)
-    if count < 2 or not is_range or not HEARS_COMPLAINTS:
+    count = max(1, min(cores - 1, MEMORY_BYTES // bytes_each))
+    if not is_long_range or not HEARS_COMPLAINTS:
         return None
     # The reader says so if sleap-io would jump to another first frame.
     reader.read(int(missing[0]))
@@ -181,8 +197,8 @@ def plan_reading(
         return None
     earliest = np.array(cursor.key_frames(), int) + SEEK_LEAD - frames[0]
     length = min(max(len(missing) // (2 * count), STRETCH_FRAMES_MIN), STRETCH_FRAMES_MAX)
-    stretches = cut_stretches(missing, -(-earliest // size) * size, length)
-    if (count := min(count, len(stretches))) < 2:
-        return None
+    starts = -(-earliest // size) * size
+    stretches = cut_stretches(missing, starts, length if count > 1 else len(missing))
+    count = min(count, len(stretches))
     cursors = [cursor.twin(threads=cores // count) for _ in range(count)]
     return ParallelReading(reader, stretches, size, cursors)
