@@ -229,7 +229,9 @@ def record_reads(log: Path) -> None:
 
         def recording(reader: Any, index: Any) -> Any:
             result = read(reader, index)
-            if (frames := getattr(result, "pixels", result)) is not None:
+            # sleap-nn first tries frame 0 of a video, and discards the picture.
+            is_probe = sys._getframe(1).f_code.co_name == "_video_read_error"
+            if not is_probe and (frames := getattr(result, "pixels", result)) is not None:
                 with log.open("a") as file:
                     for frame in frames if frames.ndim == 4 else [frames]:
                         print(identify(frame), file=file)
