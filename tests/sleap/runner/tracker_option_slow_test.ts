@@ -226,3 +226,28 @@ test("no tracker option removes or repeats a label", async () => {
     );
   });
 });
+
+/** Argument: a folder. Two animals stand still, and the first is corrected in the middle frame. */
+const TRACK_CORRECTION = `
+import os, sys, numpy as np, sleap_io as sio
+os.chdir(sys.argv[1])
+sio.save_video(np.zeros((3, 32, 32, 3), np.uint8), "a.mp4")
+video, skeleton, tracks = sio.load_video("a.mp4"), sio.Skeleton(["a", "b"]), [sio.Track("x"), sio.Track("y")]
+places = [np.array([[0.0, 0], [6, 6]]) + 20 * animal for animal in range(2)]
+def poses():
+    return [sio.PredictedInstance.from_numpy(x, skeleton, np.ones(2), 1, t) for x, t in zip(places, tracks)]
+frames = [sio.LabeledFrame(video, at, poses()) for at in range(3)]
+wrong = frames[1][0]
+wrong.points["xy"] += 9
+frames[1].instances.append(sio.Instance.from_numpy(places[0], skeleton, tracks[0], from_predicted=wrong))
+sio.Labels(frames).save("a.slp")
+run_loop("--data_path a.slp -o ./b.slp --tracking".split())
+saved = sio.load_slp("b.slp")
+print(len(saved.tracks), *(f"{type(x).__name__}:{x.track.name}:{x.numpy()[0, 0]:.0f}" for x in saved[1]))
+`;
+
+test("a corrected frame is tracked with its other animals, and without the wrong pose", () =>
+  withFolder(async (folder) => {
+    const printed = await sleapPython(WITH_LOOP + TRACK_CORRECTION, folder);
+    equal(printed.split("\n").at(-1), "2 Instance:track_0:0 PredictedInstance:track_1:20");
+  }));

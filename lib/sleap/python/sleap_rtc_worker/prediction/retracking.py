@@ -10,7 +10,7 @@ from sleap_nn import cli
 from sleap_nn.inference import provenance, tracking
 
 from ..fixes.damaged_seeks import refuse_damaged_seeks
-from ..fixes.kept_labels import labels_in, restore_untracked
+from ..fixes.kept_labels import KeptLabels
 from ..hooks.tracker_input import record_tracker_input
 from ..shortcuts.frame_scores import collect_garbage_rarely, score_frames_at_once
 from ..stage.memory_request import LABELS_COST, admit_stage
@@ -47,7 +47,7 @@ def track(settings: Settings, count: int | None = None) -> tuple[Any, dict[str, 
     """Tracks at most `count` frames. Also returns the provenance of the input."""
     labels, output, stop = load_selected(settings), settings.order.predictions, accept_stop()
     labels.labeled_frames = labels.labeled_frames[:count]
-    described, labelled = dict(labels.provenance), labels_in(labels)
+    described, labelled = dict(labels.provenance), KeptLabels(labels.labeled_frames)
     record_tracker_input(labels, output, is_first=True)
     progress = tracking_progress(settings, len(labels))
 
@@ -65,7 +65,7 @@ def track(settings: Settings, count: int | None = None) -> tuple[Any, dict[str, 
             return track(settings, stopped.done)
         labels.labeled_frames, labels.tracks = labels.labeled_frames[: stopped.done], []
         labels.update()
-    restore_untracked(labels, labelled, output)
+    labelled.restore(labels, output)
     return labels, described
 
 
