@@ -21,7 +21,7 @@ import { faultOf, ifPresent } from "../study/study_disk.ts";
 import type { StudyState } from "../study/study_state.ts";
 import { changeFolderRecord } from "../study/study_upkeep.ts";
 import { unreadableText, versionProblem } from "../study/study_warnings.ts";
-import { hasSeekNumbers } from "./core/prediction_request.ts";
+import { hasModel, hasSeekNumbers } from "./core/prediction_request.ts";
 import { droppedFramesReason, frameNumbers, hasEvenSavedTimes } from "./frame_numbers.ts";
 import { findMovedVideos } from "./moved_videos.ts";
 import { requestOf } from "./prediction_origin.ts";
@@ -187,6 +187,8 @@ export class CopyWriter implements AsyncDisposable {
         if (!path || hasSeekNumbers(video, request)) continue;
         const numbers = await frameNumbers(resolve(dirname(source), path));
         if (numbers.type === "same") continue;
+        // Poses that were only tracked have the numbers of the user's own file, and SLEAP shows both alike.
+        if (numbers.type === "absent" && request !== undefined && !hasModel(request)) continue;
         // A study saves the times of one video for each recording.
         const mayBeSaved = numbers.type === "absent" && videos.length === 1;
         if (mayBeSaved && await this.#hasEvenSavedTimes(predictions)) continue;

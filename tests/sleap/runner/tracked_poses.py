@@ -35,7 +35,8 @@ def write_poses(parts: int) -> None:
         [pose(at, 0.8), pose(40, 0.7), pose(at + 0.3, 0.9, hidden=at % 2), pose(70, 0.2)]
         for at in range(FRAMES)
     ]
-    frames[-1].append(sio.Instance.from_numpy(frames[-1][1].numpy(), skeleton))
+    # Beside predictions, we track a label otherwise than sleap-nn does.
+    frames[-1] = [sio.Instance.from_numpy(frames[-1][1].numpy(), skeleton)]
     labels = sio.Labels([sio.LabeledFrame(video, at, poses) for at, poses in enumerate(frames)])
     labels.save(f"{parts}.slp")
 

@@ -181,7 +181,10 @@ video, skeleton = sio.load_video("a.mp4"), sio.Skeleton(["a", "b"])
 places = [np.array([[0.0, 0], [6, 6]]) + 10 * animal for animal in range(3)]
 def poses(at):
     found = [sio.PredictedInstance.from_numpy(x, skeleton, np.ones(2), 7) for x in places if at]
-    return found + [sio.Instance.from_numpy(x, skeleton) for x in places if at % 2 == 0]
+    # In frame 2, a prediction of the last animal remains beside its label.
+    sources = [*found[:2], None] if at else [None] * 3
+    labels = [sio.Instance.from_numpy(x, skeleton, from_predicted=y) for x, y in zip(places, sources)]
+    return found + labels * (at % 2 == 0)
 sio.Labels([sio.LabeledFrame(video, at, poses(at)) for at in range(4)]).save("a.slp")
 counts = []
 for at, line in enumerate(sys.argv[2:]):
