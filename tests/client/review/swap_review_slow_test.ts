@@ -124,6 +124,16 @@ Deno.test("an absent video gets a copy only if its saved times are even", () =>
     match(warnings.join(), /dropped\.mp4 is not here.*unread\.mp4 is not here.*Restore it/);
   }));
 
+Deno.test("poses that were only tracked get a copy without their video", () =>
+  withFolder(async (folder) => {
+    const poses = { video: "a", edits: [], path: join(folder, "elsewhere/a.mp4") };
+    const input = savePoses(join(folder, "poses/a.slp"), poses);
+    const laptop = new Laptop(join(folder, "home"));
+    const tracked = await laptop.trackPoses(join(folder, "tracked/a"), input, 3);
+    const { copies = [] } = await review(join(folder, "proofread"), row(tracked, []));
+    deepEqual(copies.map(({ predictions }) => predictions), [tracked]);
+  }));
+
 Deno.test("a video whose frame times cannot be read gets no copy", () =>
   withFolder(async (folder) => {
     const predictions = write(join(folder, "a.slp"), Deno.readFileSync(fixture("predictions.slp")));
