@@ -187,8 +187,8 @@ export class CopyWriter implements AsyncDisposable {
         if (!path || hasSeekNumbers(video, request)) continue;
         const numbers = await frameNumbers(resolve(dirname(source), path));
         if (numbers.type === "same") continue;
-        // Poses that were only tracked have the numbers of the user's own file, and SLEAP shows both alike.
-        if (numbers.type === "absent" && request !== undefined && !hasModel(request)) continue;
+        // Poses that no job has predicted have the numbers of the user's own file, and SLEAP shows both alike.
+        if (numbers.type === "absent" && !hasModel(request)) continue;
         // A study saves the times of one video for each recording.
         const mayBeSaved = numbers.type === "absent" && videos.length === 1;
         if (mayBeSaved && await this.#hasEvenSavedTimes(predictions)) continue;

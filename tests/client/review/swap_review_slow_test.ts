@@ -104,7 +104,7 @@ Deno.test("a copy follows a moved video, but not to another recording with its n
     deepEqual(await linked("same"), [video]);
     await Deno.remove(at("same"), { recursive: true });
     await Deno.remove(provenancePathOf(predictions));
-    await rejects(linked("unknown"), /old.day1.a\.mp4 is not here/);
+    deepEqual(await linked("unknown"), [videoPath]);
   }));
 
 Deno.test("an absent video gets a copy only if its saved times are even", () =>

@@ -8,6 +8,7 @@ import {
   findFaultyShortcuts,
   type TrialColumns,
   withoutTracks,
+  wrongPictureIn,
 } from "../../../lib/worker/core/shortcut_verdict.ts";
 
 Deno.test("shortcuts: only rounding may distinguish two predictions", () => {
@@ -71,7 +72,7 @@ const MACHINES: [
     ["fast_feeding"],
     5,
   ],
-  ["a single crash is only reported", (_, run) => run === 1 && FAILED, [], 7, ["a crash"]],
+  ["a single crash is only reported", (_, run) => run === 1 && FAILED, [], 8, ["a crash"]],
   [
     "a single crash is reported beside another fault",
     (on, run) => run === 1 ? FAILED : on.includes("warm_fork") && DIFFERS,
@@ -79,8 +80,22 @@ const MACHINES: [
     3,
     ["a crash"],
   ],
-  ["a single difference turns all off", (_, run) => run === 1 && DIFFERS, PREDICTION_SHORTCUTS, 7],
+  ["a single difference turns all off", (_, run) => run === 1 && DIFFERS, PREDICTION_SHORTCUTS, 8],
 ];
 for (const [what, machine, off, runs, incidents = []] of MACHINES) {
   Deno.test(`shortcuts: ${what}`, () => deepEqual(search(machine), { off, runs, incidents }));
 }
+
+Deno.test("shortcuts: a pose tells which picture the network has seen", () => {
+  // Frame 70 in colour has the code 2118: cell 6 of the first map, and cell 33 of the second.
+  const seen = (frame: number, secondY: number) =>
+    wrongPictureIn({
+      "frames.frame_idx": [frame],
+      "pred_points.x": [24.2, 3.9, 12],
+      "pred_points.y": [0.1, secondY, 20],
+    });
+  equal(seen(70, 16), undefined);
+  equal(seen(90, 16), "frame 90 got the picture of frame 70");
+  equal(seen(70, 0), "frame 70 got the wrong colours");
+  equal(wrongPictureIn({}), "it predicted no frame");
+});

@@ -6,7 +6,10 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import {
+  writePredictions,
+  writeSamplePackage,
+} from "../../../lib/sleap/labels/training_package/label_writer.ts";
 import { runnerCalled } from "../../../lib/sleap/runner/registry.ts";
 import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { tryTrainer } from "../../../lib/worker/trainer/trainer_trial.ts";
@@ -180,7 +183,7 @@ def run_order(order, options):
     if os.getpid() != importer:
         os.stat(order.models[0] + "/best.ckpt")
         ${fault}
-    shutil.copy(pathlib.Path(__file__).with_name("a.pkg.slp"), order.predictions)
+    shutil.copy(pathlib.Path(__file__).with_name("poses.slp"), order.predictions)
 `;
 
 const FORK_FAULTS: [what: string, code: string, reason: string][] = [
@@ -205,7 +208,11 @@ for (const [what, code, reason] of FORK_FAULTS) {
         "sleap_nn/cli.py": breaksInForks(code),
       });
       const sample = { frames: 1, seed: 1, width: 64, height: 64 };
-      await writeSamplePackage(join(packages, "sleap_nn", "a.pkg.slp"), sample);
+      const labels = join(home, "a.pkg.slp");
+      await writeSamplePackage(labels, sample);
+      // These points say that the network has seen frame 0.
+      const points = [[0, 0], [0, 0], [8, 8]] as const;
+      await writePredictions(labels, join(packages, "sleap_nn/poses.slp"), [{ frame: 0, points }]);
       const options = await trialOf(home, "", false);
       const programs = { "sleap-nn": { ...options.executables.programs["sleap-nn"], python } };
       const result = await tryTrainer({
