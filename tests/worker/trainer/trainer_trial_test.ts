@@ -206,6 +206,9 @@ for (const [what, code, reason] of FORK_FAULTS) {
       const { python, packages } = await pythonWith(home, {
         ...PROBE_FILES,
         "sleap_nn/cli.py": breaksInForks(code),
+        // The self-test's model takes colour, which needs a fix.
+        "sleap_nn/training/model_trainer.py":
+          "class ModelTrainer: _verify_model_input_channels = 0",
       });
       const sample = { frames: 1, seed: 1, width: 64, height: 64 };
       const labels = join(home, "a.pkg.slp");
@@ -220,7 +223,7 @@ for (const [what, code, reason] of FORK_FAULTS) {
         executables: { ...options.executables, programs },
         sandbox: await sandboxWith([]),
       });
-      deepEqual(result.state === "works" && result.shortcutFaults, [
+      deepEqual(result.state === "works" ? result.shortcutFaults : result.reason, [
         { shortcut: "sparse_targets", reason: "it differs" },
         { shortcut: "warm_fork", reason },
       ]);
