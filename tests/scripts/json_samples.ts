@@ -258,7 +258,7 @@ const bareVideo: BatchVideoView = {
   predictions: "a.slp",
   state: "succeeded",
 };
-const video: Full<Omit<BatchVideoView, "outcomes">> = {
+const video: Full<Omit<BatchVideoView, "outcomes" | "unwritten">> = {
   ...bareVideo,
   worker,
   jobId,

@@ -71,6 +71,7 @@ Deno.test("a followed prediction", {
         only_saves: false,
         releases_gpu: true,
         cores: null,
+        precision: "fp32",
         digests: {},
       });
       const python = join(program, "..", "python");
