@@ -21,6 +21,8 @@ for name in "fontlist-v390.json", "private":
     open(os.path.join(os.environ["MPLCONFIGDIR"], name), "w").close()
 `,
   "sleap_nn/__init__.py": "",
+  // The self-test's model takes colour, which needs a fix.
+  "sleap_nn/training/model_trainer.py": "class ModelTrainer: _verify_model_input_channels = 0",
   "sleap_nn/cli.py": `
 import os
 def cli():
@@ -32,7 +34,7 @@ def cli():
         assert os.path.exists(path) and not os.access(path, os.W_OK), path
 `,
 };
-/** The stand-in has none of the classes that a training patches. */
+/** The stand-in lacks the other names that a training patches. */
 const NO_TRAINER_CLASS = "The installed packages lack " +
   "sleap_nn.training.model_trainer:ModelTrainer.get_model_trainer_from_config, " +
   "so a training decodes a frame at every step";
