@@ -13,7 +13,6 @@ import torch
 
 from ..poses.arrays import Integers
 from ..shortcuts.fast_feeding import stack_pinned, upload
-from ..shortcuts.grouping_thread import can_group_aside, group_aside
 from ..shortcuts.parallel_reading import plan_reading
 from ..shortcuts.pose_layers import fitted_pixels
 from ..shortcuts.threaded_map import read_ahead
@@ -111,7 +110,10 @@ class NetworkRun:
             batches: Iterator[Any] = read
             if self._uploads:
                 batches = (upload(batch, predictor.device) for batch in read)
-            if can_group_aside(predictor):
+            if type(predictor.layer).__name__ == "BottomUpLayer" and is_on("fast_grouping"):
+                # It imports names that another sleap-nn may lack.
+                from ..shortcuts.grouping_thread import group_aside
+
                 outputs = group_aside(predictor, overrides, batches)
             else:
                 outputs = predictor.predict_streaming(batches, **overrides)

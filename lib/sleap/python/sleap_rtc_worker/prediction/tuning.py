@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 import torch
-from sleap_nn.inference.layers.backends.torch_backend import TorchBackend
 
 from ..shortcuts.pose_layers import is_pose_layer
 from ..upstream.availability import is_on
@@ -25,7 +24,7 @@ class Network(NamedTuple):
 
 def backends_of(layer: Any) -> Iterator[Any]:
     """Yields those of sleap-nn's layer, and of the layers within it. An exported model has none."""
-    if isinstance(backend := getattr(layer, "backend", None), TorchBackend):
+    if type(backend := getattr(layer, "backend", None)).__name__ == "TorchBackend":
         yield backend
     for name in ("inner", "centroid_layer", "centered_instance_layer"):
         if (part := getattr(layer, name, None)) is not None:

@@ -11,7 +11,6 @@ from typing import Any
 import attrs
 from sleap_nn.inference.streaming import group_scored_batch
 
-from ..upstream.availability import is_on
 from ..upstream.patching import Function, intercept, once_per_program, patch
 from .checked_calls import checked
 from .fast_grouping import match_candidates, score_candidates
@@ -73,10 +72,6 @@ def replace_steps() -> None:
         "sleap_nn.inference.ops.paf:match_candidates_sample",
         checked(SHORTCUT, match_candidates, is_empty),
     )
-
-
-def can_group_aside(predictor: Any) -> bool:
-    return type(predictor.layer).__name__ == "BottomUpLayer" and is_on(SHORTCUT)
 
 
 def group_aside(
