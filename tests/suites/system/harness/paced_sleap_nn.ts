@@ -22,6 +22,7 @@ class Tensor(np.ndarray):
 def from_numpy(array):
     return array.view(Tensor)
 
+get_num_threads, set_num_threads = lambda: 1, lambda _count: None
 load = serialization = None
 `;
 

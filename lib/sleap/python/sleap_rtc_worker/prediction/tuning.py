@@ -33,8 +33,8 @@ def backends_of(layer: Any) -> Iterator[Any]:
 
 def tune_network(predictor: Any, precision: str) -> Network | None:
     """Returns None for one that does not run in PyTorch on CUDA, and leaves it unchanged."""
-    device, backends = torch.device(predictor.device), list(backends_of(predictor.layer))
-    if device.type != "cuda" or not backends:
+    device, backends = predictor.device, list(backends_of(predictor.layer))
+    if not device.startswith("cuda") or not backends:
         return None
     is_fed = is_pose_layer(predictor.layer) and is_on("fast_feeding")
     generation = 0 if torch.version.hip else torch.cuda.get_device_properties(device).major
