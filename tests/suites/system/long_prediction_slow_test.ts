@@ -228,6 +228,11 @@ Deno.test(
         const script = lab.lab.start(["sleap-nn", ...predict, "-o", lab.path("script.slp")]);
         const started = () => /Started: (job-\w+)/.exec(script.text.stderr)?.[1];
         await waitFor("its start", () => started() !== undefined);
+        // A stop before the first frame leaves no partial result.
+        const follower = lab.lab.start(["follow", started() ?? "", "--json"]);
+        await reached(follower, "predicting", 20);
+        follower.signal("SIGINT");
+        await follower.exited(HANG_MS);
         await run(lab, 0, "stop", started() ?? "");
         return script;
       });
