@@ -10,6 +10,7 @@ import {
   setName,
   validationText,
   withoutParts,
+  zeroMapReason,
 } from "../sleap/labels/core/metrics_overview.ts";
 import type { Accuracy, ModelFigures, ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
 import { overlapWarning, testOverlapWarning } from "../sleap/labels/core/validation_overlap.ts";
@@ -70,6 +71,7 @@ function otherFigures(metrics: ModelFigures): PageMetrics["figures"] {
     .map((part) => `${part.name} ${formatPixels(part.error_median_px)}`);
   return [
     ["mAP", formatRate(metrics.map)],
+    ["Why the mAP is 0", zeroMapReason(metrics) ?? ""],
     [`Precision (${counted})`, formatRate(metrics.precision)],
     [`Recall (${counted})`, formatRate(metrics.recall)],
     ["Animals with the right name", named === undefined ? "" : formatRate(named)],

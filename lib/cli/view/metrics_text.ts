@@ -9,6 +9,7 @@ import {
   UNMEASURED_REASON,
   validationText,
   withoutParts,
+  zeroMapReason,
 } from "../../sleap/labels/core/metrics_overview.ts";
 import type {
   ModelFigures,
@@ -97,7 +98,7 @@ function figureLines(metrics: ModelFigures, animalLines: readonly string[] = [])
     .map(({ name, error_median_px }) => `${name} (${formatPixels(error_median_px)})`);
   return [
     errorLine(metrics),
-    ...map === null ? [] : [`mAP: ${formatRate(map)} (${MAP_HINT})`],
+    ...map === null ? [] : [`mAP: ${formatRate(map)} (${zeroMapReason(metrics) ?? MAP_HINT})`],
     ...animalLines,
     ...named === undefined ? [] : [`Animals with the right name: ${formatRate(named)}`],
     ...foundLines(counted === "animals" ? "Animals" : "Body parts", precision, recall),

@@ -47,7 +47,7 @@ const cases = {
   ],
   tailless: [
     "Error: median 0.25 px, 95th percentile 0.25 px, measured on 2 frames",
-    "mAP: 0.000 (1 is best; strict, so use it only to compare models)",
+    "mAP: 0.000 (too few poses are whole and within 6% of the animal's size; judge by the error and recall)",
     "Body parts found: precision 1.000, recall 0.500",
     "Weakest body parts: head (0.25 px)",
     "Never found, or not labelled: tail",
@@ -156,6 +156,23 @@ Deno.test("model metrics: test figures are withheld if the model may have seen t
     match(lines.join(), /No test figures for the single_instance model/);
     deepEqual(pageMetricsOf(rows).at(-1)?.figures.map(([name]) => name), ["Warning"]);
   }
+});
+
+Deno.test("model metrics: an mAP that is shown as 0 is explained, also on the dashboard", async () => {
+  const explained = [];
+  for (const map of [0, 0.0004, 0.001]) {
+    const { rows, lines } = await read({
+      ...MODEL,
+      "m/metrics.val.0.json": JSON.stringify({
+        distance_metrics: { p50: 2.5, p95: 4 },
+        voc_metrics: { "oks_voc.mAP": map },
+        visibility_metrics: { precision: 1, recall: 1 },
+      }),
+    });
+    const views = [lines.join(), JSON.stringify(pageMetricsOf(rows))];
+    explained.push(views.map((view) => view.includes("within 6% of the animal's size")));
+  }
+  deepEqual(explained, [[true, true], [true, true], [false, false]]);
 });
 
 /** A model with these settings, whose sets have one distance for each animal, at these frames. */

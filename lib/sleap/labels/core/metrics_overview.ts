@@ -1,6 +1,6 @@
 /** Combines a model's validation sets, and words the frames and files that its figures rest on. */
 
-import { count } from "../../../text/amount.ts";
+import { count, formatRate } from "../../../text/amount.ts";
 import { someNames } from "../../../text/name_list.ts";
 import { nameOf } from "../../runner/foreign_path.ts";
 import type { ModelFigures, ModelMetrics, TotalFigures } from "./metrics_row.ts";
@@ -28,6 +28,18 @@ export function missedFilesWarnings(
   return [
     `${subject} leaves out ${someNames(files)}, where it found no animals or has no metrics.`,
   ];
+}
+
+/**
+ * Explains an mAP that is shown as 0 although points were found. A pose counts only if its object
+ * keypoint similarity is at least 0.5. With sleap-nn's tolerance, that allows an error of 5.9% of the
+ * square root of the pose's bounding box area, which is under 2.5 px for a box of 40 by 40 px.
+ */
+export function zeroMapReason(
+  { map, error_median_px: error }: Pick<ModelFigures, "map" | "error_median_px">,
+): string | undefined {
+  if (error === null || formatRate(map) !== formatRate(0)) return undefined;
+  return "too few poses are whole and within 6% of the animal's size; judge by the error and recall";
 }
 
 /** Returns the sets of one model that its overall error rests on. */
