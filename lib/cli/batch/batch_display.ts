@@ -93,13 +93,18 @@ function etaText({ videos }: BatchProgress): string {
 function totalText(view: BatchProgress): string {
   const { videos } = view;
   const of = (state: TaskState) => videos.filter((video) => video.state === state).length;
+  // A stopped video has the state `cancelled`, but keeps its frames so far.
+  const stopped = videos.filter(({ error }) => error instanceof StoppedVideo).length;
+  const unfinished = {
+    failed: of("failed"),
+    cancelled: of("cancelled") - stopped,
+    "stopped early": stopped,
+  };
   const done = shareDone(videos);
   const rate = videos.reduce((sum, { job }) => sum + frameRate(job), 0);
   return [
     `${bar(done, 1, BAR_COLUMNS)} ${of("succeeded")} of ${count(videos.length, "video")}`,
-    ...(["failed", "cancelled"] as const).map((state) =>
-      of(state) === 0 ? "" : `${of(state)} ${state}`
-    ),
+    ...Object.entries(unfinished).map(([how, amount]) => amount === 0 ? "" : `${amount} ${how}`),
     rate === 0 ? "" : formatFrameRate(rate),
     etaText(view),
   ].filter((part) => part !== "").join("  ");

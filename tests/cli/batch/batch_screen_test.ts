@@ -4,6 +4,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { HOUR_MS, instant } from "../../../lib/base/time.ts";
 import { liveBatchLines } from "../../../lib/cli/batch/batch_display.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
+import { StoppedVideo } from "../../../lib/client/view/partial_results.ts";
 import { fakeIo } from "../fake_io.ts";
 import { showBatch, video } from "./batch_story.ts";
 
@@ -45,6 +46,14 @@ Deno.test("a batch's time left follows the current pace, however long it has wai
   ];
   // 180 frames of one video and 200 of two more, at 2 a second.
   match(liveBatchLines({ videos }, fakeIo({ columns: 100 }), now)[0] ?? "", /4m 50s left$/);
+});
+
+Deno.test("the bar counts a stopped video apart from a cancelled one, as `stop` does", () => {
+  const stopped = video("a.mp4", { state: "cancelled", error: new StoppedVideo("a.partial.slp") });
+  const others = [video("b.mp4", { state: "cancelled" }), video("c.mp4", { state: "failed" })];
+  const bar = (videos: typeof others) => liveBatchLines({ videos }, fakeIo(), instant(0)).join();
+  match(bar([stopped, ...others]), /0 of 3 videos {2}1 failed {2}1 cancelled {2}1 stopped early$/);
+  match(bar([stopped]), /0 of 1 video {2}1 stopped early$/);
 });
 
 Deno.test("a log gets one line per milestone, and tracker output only with --verbose", () => {
