@@ -65,12 +65,20 @@ export interface AccountingOptions {
   readonly ledger: Ledger;
 }
 
+/** A job that is running here. */
+interface MeteredRun {
+  readonly run: RunRecord;
+  /** The instant up to which it has been counted. */
+  readonly countedTo: Instant;
+  /** Its time in a CPU slot since this process has had it, which its record leaves out. */
+  readonly cpuSlotMs: number;
+}
+
 export class Accounting {
   readonly #options: AccountingOptions;
   readonly #effects: AccountingEffect[] = [];
   readonly #pulls: LedgerPulls;
-  /** The jobs running here, and the instant up to which each has been counted. */
-  readonly #running = new Map<JobId, { readonly run: RunRecord; readonly countedTo: Instant }>();
+  readonly #running = new Map<JobId, MeteredRun>();
   /** How the jobs that are not running here have ended, including those from before a restart. */
   readonly #ends = new Map<JobId, RunRecord["state"]>();
   #hold: HoldRecord | undefined;
@@ -160,7 +168,8 @@ export class Accounting {
         { kind: "run", ...started, ...this.#span(0, time), state: "running" },
         ledger.records,
       );
-    this.#running.set(job_id, { run: this.#write(withSharedName(run), time), countedTo: time.now });
+    const written = this.#write(withSharedName(run), time);
+    this.#running.set(job_id, { run: written, countedTo: time.now, cpuSlotMs: 0 });
     this.#log("job_started", `${job_id} from ${person} ${recovered ? "was recovered" : "started"}`);
   }
 
@@ -169,15 +178,18 @@ export class Accounting {
     const running = this.#running.get(jobId);
     if (running === undefined) return;
     const { is_on_cpu, batch } = running.run;
-    const duration_ms = running.run.duration_ms +
-      (is_on_cpu ? 0 : Math.round(msBetween(running.countedTo, time.now)));
+    const passedMs = Math.round(msBetween(running.countedTo, time.now));
+    const duration_ms = running.run.duration_ms + (is_on_cpu ? 0 : passedMs);
+    const cpuSlotMs = running.cpuSlotMs + (is_on_cpu ? passedMs : 0);
     const metered = { ...running.run, duration_ms, ...(leavesGpu && { is_on_cpu: true } as const) };
     const run = this.#write(state === "running" ? metered : endedRun(metered, state), time);
-    if (state === "running") return void this.#running.set(jobId, { run, countedTo: time.now });
+    if (state === "running") {
+      this.#running.set(jobId, { run, countedTo: time.now, cpuSlotMs });
+      return;
+    }
     this.#running.delete(jobId);
-    const after = formatDuration(duration_ms - (batch?.earlier_ms ?? 0));
-    const where = is_on_cpu ? " on the GPU" : "";
-    this.#log("job_ended", `${jobId} from ${run.person} ended after ${after}${where}: ${state}`);
+    const after = formatDuration(duration_ms - (batch?.earlier_ms ?? 0) + cpuSlotMs);
+    this.#log("job_ended", `${jobId} from ${run.person} ended after ${after}: ${state}`);
   }
 
   /**

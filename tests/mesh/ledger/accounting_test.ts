@@ -72,6 +72,17 @@ Deno.test("time in a CPU slot is not GPU time, also after a restart", () => {
   ok(second.ledger.records.every((record) => !("is_on_cpu" in record)));
 });
 
+Deno.test("the log gives a job's time in both kinds of slot, and claims no GPU", () => {
+  const { step, hours } = life();
+  step({ type: "job_started", run: runRecord(0, 0) }, 0);
+  step({ type: "job_left_gpu", jobId: jobOf("1") }, 2);
+  step({ type: "woke" }, 4);
+  const effects = step({ type: "job_ended", jobId: jobOf("1"), state: "done" }, 5);
+  const logged = effects.flatMap((effect) => effect.type === "log" ? effect.message : []);
+  match(logged.join(), / ended after 5h: done$/);
+  deepEqual(hours(), [2]);
+});
+
 Deno.test("a worker withdraws the unmarked names of its earlier records, in every replica", () => {
   const own = Array.from({ length: 250 }, (_, at) => unmarkedRecord(-1 - at));
   const others = [runRecord(-0.5, 1), unmarkedRecord(-0.5, { worker: peer("w2") })];

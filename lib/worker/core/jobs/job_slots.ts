@@ -220,7 +220,7 @@ export class JobSlots {
       this.#movable.delete(jobId);
       this.#held.set(jobId, { ...this.#jobOf(jobId), slots: [] });
       this.#cpuSlots.set(jobId, lead.successor());
-      this.#log("The job has released its GPU and continues on the CPU", { job_id: jobId });
+      this.#log("The job continues in a CPU slot, so that another can start", { job_id: jobId });
       this.#emit({ type: "left_gpu", jobId });
       // In this order, the room sees the run at all times.
       this.#publishCpuJobs();
