@@ -26,7 +26,8 @@ Deno.test("options may come before the command", () => {
 });
 
 Deno.test("the default overview and a command's -h fit on a screen", async () => {
-  const commands = ["track", "export", "dashboard", "invite", "cleanup-cognito"];
+  const specified = ["signal", "create-room", "worker", "extend-room", "cleanup-cognito"];
+  const commands = ["track", "export", "dashboard", "invite", ...specified];
   const overview = [...commands.map((name) => new RegExp(`^ {2}${name} `, "m")), /help --all/];
   const cases = [
     ...["--help", "-h", "help"].map((word) => [[word], overview] as const),

@@ -1,9 +1,11 @@
-/** Tests which address `up` puts into invites. */
+/** Tests which address `up` puts into invites, and which invites it recommends. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { ADDRESS_CHECK_MS, chooseUrl, watchAddress } from "../../lib/cli/room/hosted_address.ts";
+import { printWelcome } from "../../lib/cli/worker/room_host.ts";
 import { lanAddresses } from "../../lib/net/room/lan_address.ts";
 import { holdTimers } from "../support/held_timers.ts";
+import { fakeIo } from "./fake_io.ts";
 
 Deno.test("up: the default route comes first, VPNs and container bridges last", () => {
   const at = (address: string, internal = false) => [
@@ -65,4 +67,13 @@ Deno.test("up: a new address is saved and reported once, and a lost network is n
     await watch[Symbol.asyncDispose]();
     deepEqual([saved, advised], [expected, expected]);
   }
+});
+
+Deno.test("up: it recommends personal invites, and offers the shared one only for a trial", () => {
+  const io = fakeIo();
+  printWelcome({ label: "lab", url: "http://127.0.0.1:8080" }, "sleap1.shared", io);
+  match(
+    io.outLines.join("\n"),
+    /each person an invite.*invite --for NAME.*quick trial.*cannot revoke.*\nsleap1\.shared\n/s,
+  );
 });

@@ -62,19 +62,27 @@ export async function serveOwnRoom(flags: UpFlags, io: Io): Promise<number> {
   });
 }
 
-function printWelcome({ label, url }: HostedRoom, invite: string | null, io: Io): void {
+/** Prints the room's address and the next steps. `invite` is the shared one, if it may be shown. */
+export function printWelcome(
+  { label, url }: Pick<HostedRoom, "label" | "url">,
+  invite: string | null,
+  io: Io,
+): void {
   io.out(`Room ${label} is up at ${cleanText(url)}`);
   if (invite === null) return io.out("To invite someone: sleap-rtc invite --for NAME");
   io.out(`
-On each laptop, run \`sleap-rtc join\` and paste this invite.
-Anyone who has it can run jobs here, so share it privately.
-
-${invite}
-
-Then, on a laptop:        sleap-rtc train labels.pkg.slp
+Give each person an invite. In another terminal on this computer, run:
+                          sleap-rtc invite --for NAME --output NAME.invite
+Then, on their laptop:    sleap-rtc join NAME.invite
+                          sleap-rtc train labels.pkg.slp
 To add a GPU computer:    sleap-rtc invite --for everyone --role worker
                           there, \`sleap-rtc join\` with it and \`sleap-rtc worker\`
 To run in the background: press Ctrl-C, then \`sleap-rtc service install up\`
                           with the same options
+
+For a quick trial, run \`sleap-rtc join\` and paste this shared invite instead.
+Anyone who has it can run jobs here, and you cannot revoke it for one person.
+
+${invite}
 `);
 }
