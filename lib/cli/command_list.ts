@@ -125,7 +125,7 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
     },
     {
       name: "cancel",
-      purpose: "Cancel queued or running jobs and discard their results",
+      purpose: "Cancel jobs and discard their unfinished work",
       isMain: true,
       keepsRights: true,
       load: async () => (await import("./job_end.ts")).cancelCommand,

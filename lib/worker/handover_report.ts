@@ -16,11 +16,14 @@ const reportSchema = z.object({
 export type HandoverReport = z.infer<typeof reportSchema>;
 
 export const HANDED_OVER = "No model, waiting job or result is stored only on this worker";
+const KEPT_RESULTS = "Results stay until `sleap-rtc results JOB` downloads them, " +
+  "even the finished videos and models of a cancelled job.";
 
 /** Returns the warning about what would be lost with the worker, or `undefined` if nothing would. */
 export function lossWarning({ only_here }: HandoverReport): string | undefined {
   if (only_here.length === 0) return undefined;
-  return `No worker that stays has a copy of ${copiesText(only_here)}. ` +
+  const why = only_here.some(({ kind }) => kind === "results") ? `${KEPT_RESULTS} ` : "";
+  return `No worker that stays has a copy of ${copiesText(only_here)}. ${why}` +
     "Do not delete this worker's folder until `sleap-rtc drain` no longer lists them.";
 }
 

@@ -87,7 +87,7 @@ class Job(_ResultFuture):
         self._program.ask("stop", self._known_id(), *([] if name is None else ["--model", name]))
 
     def cancel(self) -> bool:
-        """Ends the job without results. Gives whether there was still something to end."""
+        """Ends the job and discards what is unfinished. Returns whether anything was left."""
         if self.done():
             return False
         if self.id is None or not self._is_in_room:

@@ -1,6 +1,6 @@
 /** Tests what a leaving worker copies, what it waits for, and what it reports. */
 
-import { deepEqual, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { instant } from "../../../lib/base/time.ts";
 import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
@@ -10,6 +10,7 @@ import type { Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { LEAVING_PROPERTIES } from "../../../lib/protocol/worker/leaving.ts";
+import { lossWarning } from "../../../lib/worker/handover_report.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
 
@@ -134,6 +135,22 @@ Deno.test("handover: a keeper that does not answer is waited for briefly, and th
   deepEqual(progress(bench), ["last", "pending"]);
   bench.wait(5_000);
   deepEqual(progress(bench), [C.peer_id, "last", "pending"]);
+});
+
+Deno.test("handover: of a cancelled job, only finished tasks are reported, and the warning says why", () => {
+  const warning = (record: Partial<Task["record"]>) => {
+    const bench = leaving("retirement", task({ holders: held("inputs", A), ...record }), [A]);
+    const last = bench.scheduler.handovers.filter(({ isLastCopy }) => isLastCopy);
+    return lossWarning({ is_copying: false, only_here: last.map((one) => taskCopy(one.task)) });
+  };
+  equal(warning({ request: "cancel" }), undefined);
+  equal(warning({ request: "cancel", runs: [run(1, "cancelled")] }), undefined);
+  const finished = run(1, "succeeded", { copies: [A.peer_id] });
+  match(
+    warning({ request: "cancel", runs: [finished] }) ?? "",
+    /the results of job-a+\. .*`sleap-rtc results JOB`.*of a cancelled job\. Do not delete/,
+  );
+  match(warning({}) ?? "", /the unfinished job-a+\. Do not delete/);
 });
 
 Deno.test("single copies are grouped by job and kind", () => {
