@@ -10,6 +10,7 @@ import { PLATFORM } from "../../os/platform/platform.ts";
 import { flushPrinted, printInBackground, printLine } from "../../os/standard_output.ts";
 import { leaveStartFolder } from "../../os/start_folder.ts";
 import type { StatusChange } from "../../service/service_status.ts";
+import { SharedScreen } from "./shared_screen.ts";
 import { onStopRequest } from "./stop_requests.ts";
 import { holdTerminal, type TerminalHold, type TerminalListener } from "./terminal_hold.ts";
 
@@ -60,6 +61,8 @@ export interface Detacher {
 export interface Io extends Writers {
   /** Writes raw text, such as cursor movements. Requires {@linkcode Io.isTerminal}. */
   draw(text: string): void;
+  /** Makes the live areas that are added to it step aside for `out` and `err`. */
+  readonly sharedScreen?: SharedScreen;
   /** Reads one environment variable. */
   env(name: string): string | undefined;
   /** Reads standard input to its end. */
@@ -124,14 +127,18 @@ export function systemIo(): Io {
   keepHangupIgnored();
   const hasSize = terminalSize().columns > 0;
   const isTerminal = Deno.stdout.isTerminal() && hasSize;
+  const isErrTerminal = Deno.stderr.isTerminal() && hasSize;
+  const sharedScreen = new SharedScreen();
+  const err = (line: string) => printLine(Deno.stderr, line);
   const noColor = Deno.env.get("NO_COLOR") ?? "";
   let interruption: AbortController | undefined;
   let secondInterrupt: AbortController | undefined;
   let stdin: Promise<string> | undefined;
   const interrupter = () => interruption ??= listen(() => secondInterrupt);
   return {
-    out: (line) => printLine(Deno.stdout, line),
-    err: (line) => printLine(Deno.stderr, line),
+    out: sharedScreen.above((line) => printLine(Deno.stdout, line)),
+    err: isErrTerminal ? sharedScreen.above(err) : err,
+    sharedScreen,
     draw: (text) => writeTextSync(Deno.stdout, text),
     env: (name) => Deno.env.get(name),
     // A command may read its room settings twice.
@@ -141,7 +148,7 @@ export function systemIo(): Io {
         await (await import("./prompt.ts")).prompt(question, isSecret),
     }),
     isTerminal,
-    isErrTerminal: Deno.stderr.isTerminal() && hasSize,
+    isErrTerminal,
     isColored: isTerminal && noColor === "" && Deno.env.get("TERM") !== "dumb",
     // Getters, because the window can be resized.
     get columns() {

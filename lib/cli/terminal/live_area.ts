@@ -2,13 +2,16 @@
 
 import { addMs, type Clock, FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
 import type { Io } from "./io.ts";
+import type { YieldingArea } from "./shared_screen.ts";
 
 /** Minimum time between redraws, so that a slow terminal does not block the command. */
 const DRAW_INTERVAL_MS = 80;
 
-/** A redrawable area at the bottom of a terminal. */
-export class LiveArea {
-  readonly #io: Pick<Io, "draw" | "rows">;
+type AreaIo = Pick<Io, "draw" | "rows" | "sharedScreen">;
+
+/** A redrawable area at the bottom of a terminal. Other output goes above it, until it is closed. */
+export class LiveArea implements YieldingArea {
+  readonly #io: AreaIo;
   readonly #clock: Pick<Clock, "now">;
   readonly #lines: () => readonly string[];
   /** Permanent lines to print above the area at the next redraw. */
@@ -19,13 +22,14 @@ export class LiveArea {
 
   /** @param lines Called at each redraw. No line may be wider than the terminal. */
   constructor(
-    io: Pick<Io, "draw" | "rows">,
+    io: AreaIo,
     clock: Pick<Clock, "now">,
     lines: () => readonly string[],
   ) {
     this.#io = io;
     this.#clock = clock;
     this.#lines = lines;
+    io.sharedScreen?.add(this);
   }
 
   /** Redraws now, or as soon as the rate limit allows. */
@@ -41,20 +45,30 @@ export class LiveArea {
     this.update();
   }
 
-  /** Draws the final state. Call it before printing anything else. */
+  stepAside(print: () => void): void {
+    this.#replaceWith([]);
+    print();
+    this.update();
+  }
+
+  /** Draws the final state. Later output goes below it. */
   close(): void {
+    this.#io.sharedScreen?.remove(this);
     this.#draw();
   }
 
   #draw(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    const lines = this.#lines().slice(0, this.#io.rows - 1);
+    this.#replaceWith(this.#lines().slice(0, this.#io.rows - 1));
+    this.#drawnAt = this.#clock.now();
+  }
+
+  #replaceWith(lines: readonly string[]): void {
     const back = this.#drawnLines === 0 ? "" : `\u001b[${this.#drawnLines}A`;
     const body = [...this.#above, ...lines].map((line) => `${line}\u001b[K\n`).join("");
     this.#above = [];
     this.#io.draw(`${back}\r${body}\u001b[J`);
     this.#drawnLines = lines.length;
-    this.#drawnAt = this.#clock.now();
   }
 }
