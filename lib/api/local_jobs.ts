@@ -1,9 +1,11 @@
 /** Implements the operations on this computer's jobs, models and studies, which need no room. */
 
 import type { JobId } from "../base/id.ts";
+import type { NoteListener } from "../base/note.ts";
 import type { ExportContext, ExportReport } from "../client/tables/export_contract.ts";
 import { videoTitle } from "../client/view/job_names.ts";
 import type { writeDefaultConfigs } from "../planning/config_export.ts";
+import type { BatchPlan } from "../planning/job_plan.ts";
 import type { RecordedStatus } from "../protocol/job/saved_progress.ts";
 import type { SavedResults } from "../results/result_folder.ts";
 import { pathKind } from "../os/folder_content.ts";
@@ -85,6 +87,15 @@ export class LocalJobs {
     const records = { jobsFolder: this.#folder, store: this.#store };
     const report = await exportStudy(options, { ...context, ...records });
     return requireTables(report, explain?.(report));
+  }
+
+  /** Adds the model and the options of its study to a prediction, if that has any. */
+  async withUsualMethod(
+    typed: BatchPlan["description"],
+    tell: NoteListener,
+  ): Promise<BatchPlan["description"] | undefined> {
+    const { withUsualMethod } = await import("../client/study/tracking/usual_method.ts");
+    return await withUsualMethod(typed, this.#store.predictions, tell);
   }
 
   /** Returns the description of the job that a run or task belongs to, if it was submitted here. */

@@ -4,7 +4,10 @@ import { openMounts } from "../files/mounts/configured_mounts.ts";
 import type { PlanContext } from "../planning/job_plan.ts";
 import type { Config } from "../settings/config.ts";
 
-export type PlanSettings = Omit<PlanContext, "trainingModels" | "chooseModels" | "chooseResumed">;
+export type PlanSettings = Omit<
+  PlanContext,
+  "trainingModels" | "chooseModels" | "chooseResumed" | "withUsualMethod"
+>;
 
 /** @throws {ConfigError} If a setting is invalid. */
 export async function readPlanSettings(

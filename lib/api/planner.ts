@@ -35,6 +35,7 @@ export class Planner {
       ...settings,
       trainingModels: (id, runner) => ask((room) => room.trainingModels(id, runner)),
       chooseModels: async (names) => (await choice()).chooseModels(names, await this.sources()),
+      withUsualMethod: (typed) => local.withUsualMethod(typed, settings.tell),
       chooseResumed: async (names) => (await choice()).chooseResumed(names, await this.sources()),
     };
   }

@@ -80,7 +80,7 @@ import { ListedFlags } from "../client/tasks/listed_flags.ts";
 import { LiveTraining } from "../client/tasks/live_training.ts";
 import { resultOf } from "../client/view/follow_result.ts";
 import { type ObservedEvent, onlyProgress } from "../client/view/job_event.ts";
-import type { WholeStudy } from "../client/tasks/whole_study.ts";
+import type { WholeStudy } from "../client/study/whole_study.ts";
 import type { JobRow } from "../client/view/job_row.ts";
 import type { JobView } from "../client/view/task_view.ts";
 import type { FolderWatchOptions } from "../client/watch/folder_watch.ts";
@@ -264,7 +264,7 @@ export class Room implements PublicRoom {
 
   /** Returns the rest of the exported study that a batch with these rows belongs to, if any. */
   async wholeStudy(id: JobId, rows: readonly VideoQuality[]): Promise<WholeStudy | undefined> {
-    const { readWholeStudy } = await import("../client/tasks/whole_study.ts");
+    const { readWholeStudy } = await import("../client/study/whole_study.ts");
     return await readWholeStudy(id, rows, this.#connection.store);
   }
 

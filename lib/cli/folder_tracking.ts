@@ -61,7 +61,7 @@ async function watchFolders(
     using screen = new PhaseScreen(io, systemClock, flags);
     const events = new ProgressEvents();
     const report = (event: FolderWatchEvent) => {
-      if (event.type !== "progress") return printEvent(event, repeats, flags, screen.io);
+      if (event.type !== "progress") return printEvent(event, repeats, flags, io);
       const { video, progress } = event;
       if (!flags.json) screen.show(pathStyle(io)(video.name), progress);
       else if (progress === undefined) events.forget(video.name);

@@ -10,7 +10,7 @@ import { path } from "@optique/run/valueparser";
 import type { Review, ReviewCopy } from "../api/contract.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { REVIEW_FRAMES } from "../client/review/core/review_size.ts";
-import { exportCommand } from "../client/view/export_command.ts";
+import { exportCommand, useFlag } from "../client/view/export_command.ts";
 import { inForeground } from "../downloader/launch.ts";
 import { count } from "../text/amount.ts";
 import { shownPath } from "../os/shown_path.ts";
@@ -90,7 +90,7 @@ export const reviewCommand = defineCommand({
   },
 });
 
-function reviewLines({ file, frames, copies }: Review, output: string): string[] {
+function reviewLines({ file, frames, copies, unconfirmed }: Review, output: string): string[] {
   if (copies !== undefined) {
     return copyLines(
       copies.map((one) => ({ ...one, file: join(output, relative(file, one.file)) })),
@@ -98,7 +98,7 @@ function reviewLines({ file, frames, copies }: Review, output: string): string[]
     ).concat(
       `To export the proofread tracks: ${
         exportCommand(/\.slp$/i.test(output) ? dirname(file) : file)
-      }`,
+      }${unconfirmed ? ` ${useFlag(file)}` : ""}`,
     );
   }
   const videos = [...Map.groupBy(frames, ({ video }) => video)]
@@ -128,7 +128,7 @@ function copyLines(copies: readonly ReviewCopy[], output: string): string[] {
     ].map((line) => `  ${line}`);
   return [
     written.length === 0
-      ? `No new predictions to copy to ${output}`
+      ? `Wrote no new file to ${output}`
       : `Wrote ${count(written.length, "file")} with ${
         count(suggested, "place")
       } to check to ${output}`,

@@ -51,7 +51,7 @@ export const trackParser = merge(
     ),
     models: multiple(option("--model", path({ metavar: "FOLDER|NAME" }), {
       description:
-        message`A model's folder, latest, a run name, a job or a published name; repeat for the two folders of a pair`,
+        message`A model's folder, latest, a run name, a job or a published name; repeat for the two folders of a pair (default: the study's)`,
     })),
     after: optional(option("--after", nameValue("JOB"), {
       description:
@@ -108,6 +108,7 @@ export const trackCommand = defineCommand({
   examples: [
     "sleap-rtc track day1 --model latest",
     "sleap-rtc track day1 --model latest --tracking --max-tracks 2",
+    "sleap-rtc track day2",
     "sleap-rtc track day1 --model latest --replace",
     "sleap-rtc track day1/*.mp4 day2 --model run --resume",
     "sleap-rtc track study --recursive --model run --output results",

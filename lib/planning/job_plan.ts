@@ -6,6 +6,7 @@ import type { NoteListener } from "../base/note.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { badInput, UsageError } from "../base/usage_error.ts";
 import { isVisibleSync } from "../os/disk/existence.ts";
+import { pathKind } from "../os/folder_content.ts";
 import type { JobRequest } from "../remote/run/job_request.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { ThreadedDigest } from "../files/transfer/threaded_digest.ts";
@@ -18,11 +19,13 @@ import type { PathMap } from "../protocol/job/mount.ts";
 import { loneCentroidModel, selectModels } from "../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import { trackerFault } from "../sleap/runner/tracker_fault.ts";
+import { readFolderContents } from "./folder_contents.ts";
 import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts";
 import { describesExport, type JobDescription, type JobOptions } from "./job_description.ts";
 import { refuseMispackedModels } from "./mispacked_model.ts";
 import {
   isVideoInput,
+  LIST_FILE,
   namedFiles,
   needsLookup,
   needsResumeLookup,
@@ -52,6 +55,8 @@ export interface PlanContext {
   trainingModels(jobId: JobId, runner: string): Promise<TrainingModels>;
   /** Resolves the models that are named, and not given as folders. */
   chooseModels(names: ModelNames): Promise<ChosenModels>;
+  /** Adds the model and the options of its study to a prediction that names no model, if it has any. */
+  withUsualMethod(typed: BatchPlan["description"]): Promise<BatchPlan["description"] | undefined>;
   /** Returns the values of `--resume`, with folders in place of the names. */
   chooseResumed(names: ResumedNames): Promise<readonly string[]>;
 }
@@ -187,6 +192,10 @@ async function planTracking(
   const { files: inputs, models } = modelFiles
     ? await separateModels(description, modelFiles)
     : description;
+  const usual = await lacksModel({ ...description, models })
+    ? await context.withUsualMethod(given)
+    : undefined;
+  if (usual) return await planTracking(await withChosenModels(usual, context), context, expand);
   if (expand === namedFiles && describesExport({ ...description, models })) {
     if (description.replace) {
       throw new UsageError("An export replaces no predictions. Remove --replace.");
@@ -264,6 +273,24 @@ async function planTracking(
     tracking,
     async [Symbol.asyncDispose]() {},
   };
+}
+
+/** Without a model, `--tracking` and `--export` mean the poses among the inputs, if there are any. */
+async function lacksModel(description: BatchPlan["description"]): Promise<boolean> {
+  const { files, models, after, exports, options, replace } = description;
+  if (models.length > 0 || after !== undefined) return false;
+  const mayMeanPoses = !replace && (options["tracking"] === true || exports.length > 0);
+  for (const path of files) {
+    const kind = await pathKind(path);
+    if (kind === undefined || /\.(slp|zip)$/i.test(path)) return false;
+    if (!mayMeanPoses) continue;
+    if (LIST_FILE.test(path)) return false;
+    const contents = kind === "folder" ? await readFolderContents(path, "recursive") : undefined;
+    if (contents && [contents.top, ...contents.below].some((one) => one.slpFiles.length > 0)) {
+      return false;
+    }
+  }
+  return true;
 }
 
 /** An export is always a resumed batch, so that repeating it redoes only the files that have changed. */

@@ -1,7 +1,7 @@
 /** Decides which videos and files of a batch's study a dashboard shows. Pure. */
 
 import type { JobId } from "../base/id.ts";
-import type { WholeStudy } from "../client/tasks/whole_study.ts";
+import type { WholeStudy } from "../client/study/whole_study.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 
 /** The videos of a batch's page and ZIP. */

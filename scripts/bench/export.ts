@@ -13,7 +13,7 @@ import { pythonOutput } from "../../tests/suites/system/harness/paced_sleap_nn.t
 import { endsWith } from "../../tests/suites/system/harness/stage.ts";
 import type { Bench, Measurement } from "./bench.ts";
 import { installBundle } from "./lab/bundles.ts";
-import { ProcessMeter } from "./lab/process_meter.ts";
+import { measureProgram, type ProgramCost } from "./lab/program_cost.ts";
 import { peakMbOf } from "./lab/python_peak.ts";
 import WRITE_POSES from "./write_poses.py" with { type: "text" };
 
@@ -140,18 +140,6 @@ async function writeStudy(
 function exportWithoutRoom(bin: string, study: string, home: string): Promise<ProgramCost> {
   const args = ["export", "--format", "csv", "--format", "h5", "--json"];
   return measureProgram({ bin, args, cwd: study, env: { SLEAP_RTC_HOME: home } });
-}
-
-type ProgramCost = { readonly ms: number; readonly peak_mb: number };
-
-async function measureProgram(
-  options: ConstructorParameters<typeof Program>[0],
-): Promise<ProgramCost> {
-  const since = performance.now();
-  const program = new Program(options);
-  using meter = new ProcessMeter(program);
-  await endsWith(program, 0, HOUR_MS);
-  return { ms: rounded(performance.now() - since), peak_mb: rounded(meter.peakMb) };
 }
 
 /** Alternates `version` with an export that has nothing to do, and compares their medians. */

@@ -35,7 +35,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   "lib/client": {
     tables: ["submit", "study", "connection", "local", "view"],
     review: ["study", "local", "view"],
-    watch: ["submit", "follow", "tasks", "connection", "local", "view"],
+    watch: ["submit", "follow", "tasks", "study", "connection", "local", "view"],
     submit: ["models", "follow", "tasks", "study", "connection", "local", "view"],
     follow: ["tasks", "study", "connection", "local", "view"],
     tasks: ["study", "connection", "local", "view"],

@@ -6,7 +6,7 @@ import { Failure } from "../../lib/base/failure.ts";
 import type { JobId } from "../../lib/base/id.ts";
 import { UsageError } from "../../lib/base/usage_error.ts";
 import { StudyState } from "../../lib/client/study/study_state.ts";
-import { readWholeStudy } from "../../lib/client/tasks/whole_study.ts";
+import { readWholeStudy } from "../../lib/client/study/whole_study.ts";
 import type { JobView } from "../../lib/client/view/task_view.ts";
 import { newJobId } from "../../lib/os/random_ids.ts";
 import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";

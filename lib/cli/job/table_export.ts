@@ -18,35 +18,45 @@ export async function exportTables(flags: ExportFlags, io: Io): Promise<number> 
   using screen = new PhaseScreen(io, systemClock, flags);
   await (await localJobsOf(io)).export(flags, {
     signal: io.interruption(),
-    tell: (note) => screen.io.err(cleanText(note)),
+    tell: (note) => io.err(cleanText(note)),
     show: (name, progress) => screen.show(name, progress),
     async ignoredFlags() {
       const { loadConfig } = await import("../../settings/config.ts");
       return (await loadConfig({}, io.env)).get("ignore_flags")?.value ?? [];
     },
+    confirm: io.ask && io.isErrTerminal && !flags.json ? (pairs) => askAbout(pairs, io) : undefined,
     run: async (job) => (await import("./table_job.ts")).followTableJob(job, flags, io),
   }, (report) => printReport(report, flags, io));
   return EXIT.ok;
+}
+
+async function askAbout(pairs: readonly string[], io: Io): Promise<boolean> {
+  printLines(pairs, io);
+  return /^y(es)?$/i.test(await io.ask?.("Is that right? [y/N] ", { isSecret: false }) ?? "");
+}
+
+function printLines(lines: readonly string[], io: Io): void {
+  for (const line of lines) io.err(line.replace(/\S.*/s, (text) => cleanText(text)));
 }
 
 /** Returns whether the user has seen the report's problems. */
 function printReport(report: ExportReport, flags: ExportFlags, io: Io): boolean {
   const { problems, jobError, hasCombined: _, ...fields } = report;
   for (const warning of report.warnings) io.err(`Warning: ${cleanText(warning)}`);
-  if (flags.verbose && !flags.json) { for (const file of report.files) io.err(accountLine(file)); }
+  if (flags.verbose && !flags.json) printLines(report.files.map(accountLine), io);
   if (flags.json) io.out(jsonText(fields));
   else if (jobError === undefined) {
     const changes = changeText(report);
     if (problems.length === 0) io.out(cleanText(summaryText(report, changes)));
     else if (changes !== "") io.out(changes);
-    for (const line of problems) io.err(line.replace(/\S.*/s, (text) => cleanText(text)));
+    printLines(problems, io);
   }
   return !flags.json;
 }
 
 function accountLine({ file, state, reason, recording }: StudyFile): string {
   const owner = recording === null ? "" : `, ${recording}`;
-  return cleanText(`${shownPath(file)}: ${state.replace("_", " ")} (${reason}${owner})`);
+  return `${shownPath(file)}: ${state.replace("_", " ")} (${reason}${owner})`;
 }
 
 function changeText({ written, removed, hasCombined, combined }: ExportReport): string {
@@ -69,6 +79,6 @@ function summaryText({ folder, recordings }: ExportReport, changes: string): str
   ];
   const contents = [count(recordings.length, "recording"), ...notes].join(", ");
   return changes === ""
-    ? `${shownPath(folder)} is up to date: ${contents}.`
-    : `${changes} ${shownPath(folder)} has ${contents}.`;
+    ? `The folder ${shownPath(folder)} is up to date: ${contents}.`
+    : `${changes} The folder ${shownPath(folder)} has ${contents}.`;
 }

@@ -16,8 +16,6 @@ const NAME_COLUMNS_MAX = 24;
 
 /** Work that ends within a second shows nothing. Without a terminal, the lines go to standard error. */
 export class PhaseScreen implements Disposable {
-  /** For the command's other output, which must not be drawn over. */
-  readonly io: Io;
   readonly #clock: Pick<Clock, "now">;
   readonly #pulse: DisplayPulse;
   readonly #rows = new Map<string, ShownPhase>();
@@ -26,9 +24,6 @@ export class PhaseScreen implements Disposable {
   constructor(io: Io, clock: Pick<Clock, "now">, { json }: { readonly json: boolean }) {
     const isLive = io.isTerminal && !json;
     this.#clock = clock;
-    const above = (print: (line: string) => void) => (line: string) =>
-      this.#area === undefined ? print(line) : this.#area.print(line);
-    this.io = { ...io, out: above(io.out), err: io.isErrTerminal ? above(io.err) : io.err };
     const lines = () =>
       [...this.#rows].map(([name, shown]) => {
         const text = phaseLine(shown, BAR_COLUMNS, clock.now());

@@ -15,12 +15,13 @@ import { studyOf } from "../../planning/study.ts";
 import { joinCounts, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
-import { EarlierPredictions } from "../local/earlier_predictions.ts";
+import type { Tracking } from "../study/core/trackings.ts";
+import { EarlierPredictions } from "../study/tracking/earlier_predictions.ts";
 import { ExportPlace, submittedPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
-import { batchRole, localJobOf } from "../tasks/study_videos.ts";
+import { batchRole, localJobOf } from "../study/study_videos.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
 import { partialPredictionsIn, StoppedVideo } from "../view/partial_results.ts";
@@ -29,9 +30,8 @@ import type { SubmittedTask } from "../../results/submission_record.ts";
 import { exportsAmong, makersOf, readPlacedVideos } from "./batch_quality.ts";
 import { reportBatch } from "./batch_report.ts";
 import type { Delivery } from "./delivery.ts";
-import type { EarlierTracking } from "./earlier_trackings.ts";
 import type { JobFollower } from "./job_follower.ts";
-import { awaitsReplacement } from "./replacement.ts";
+import { awaitsReplacement } from "../study/tracking/replacement.ts";
 import { otherVideos, withWholeStudy } from "./study_results.ts";
 import type { TaskDriver } from "./task_driver.ts";
 
@@ -55,7 +55,7 @@ export interface BatchVideo {
   /** The provenance records of its partial results, which a resumed batch completes. */
   readonly stopped?: readonly string[] | undefined;
   /** The predictions that it has in the study, if it is tracked again with `--replace`. */
-  readonly trackings?: readonly EarlierTracking[] | undefined;
+  readonly trackings?: readonly Tracking[] | undefined;
 }
 
 /** Selects the videos of an earlier batch. */

@@ -26,7 +26,7 @@ import { downloadedQuality, withoutResults } from "../../sleap/quality/result_qu
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import { isQualityFile, QUALITY_NAME, QUALITY_TABLE } from "../../sleap/runner/result_files.ts";
 import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
-import { setTableAside } from "../local/replaced_results.ts";
+import { setFileAside } from "../study/tracking/replaced_results.ts";
 import type { VideoPlace, VideoResults } from "../local/video_place.ts";
 import {
   hasStudyColumns,
@@ -120,7 +120,9 @@ export async function saveBatchQuality(
           recognize: (path) => uneditedRows(path, folders),
         });
       }
-      if (hasReplaced && await isSuperseded(wanted, inputs)) await setTableAside(wanted, id);
+      if (hasReplaced && await isSuperseded(wanted, inputs)) {
+        await setFileAside(wanted, `before-${id}`);
+      }
       const save = isAppended ? appendQualityTable : saveQualityTable;
       return await save(wanted, id, inputs, study.ignoredFlags);
     } catch (error) {

@@ -6,9 +6,9 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { withoutResults } from "../../sleap/quality/result_quality.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { EarlierPredictions } from "../local/earlier_predictions.ts";
+import type { EarlierPredictions } from "../study/tracking/earlier_predictions.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
-import { batchRole, type StudyVideo, studyVideos } from "../tasks/study_videos.ts";
+import { batchRole, type StudyVideo, studyVideos } from "../study/study_videos.ts";
 import type { Submission } from "../../results/submission_record.ts";
 import { readPlacedVideos, type VideoAtPlace } from "./batch_quality.ts";
 

@@ -38,10 +38,10 @@ const factsSchema = z.object({
   differences: z.record(z.string(), poseDifferenceSchema).optional(),
   /** Of a video. */
   fingerprint: z.string().optional(),
+  /** The numbers of frames that SLEAP may have recorded for a video. */
+  lengths: z.array(z.int()).optional(),
   /** The first file of each video that it refers to. */
   videos: z.array(z.string()).optional(),
-  /** The last time that it was reused. `basis` identifies everything else that was checked. */
-  reuse: z.object({ basis: z.string(), warning: z.string().optional() }).optional(),
 });
 /** What is known about one version of a predictions file. */
 export type KnownPrediction = z.infer<typeof factsSchema>;

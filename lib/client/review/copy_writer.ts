@@ -13,7 +13,12 @@ import type { SuggestedSwap } from "../../sleap/quality/suggested_swaps.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { saveReview } from "../local/seen_results.ts";
 import { taskOf } from "../study/core/job_record.ts";
-import { counts, currentOf, type RecordingView } from "../study/core/recording_state.ts";
+import {
+  counts,
+  currentOf,
+  isStaleCopy,
+  type RecordingView,
+} from "../study/core/recording_state.ts";
 import { addCopyLink, type CopyRecord } from "../study/core/study_records.ts";
 import type { Version } from "../study/core/verdict.ts";
 import { recordedPath } from "../study/local_paths.ts";
@@ -21,6 +26,7 @@ import { faultOf, ifPresent } from "../study/study_disk.ts";
 import type { StudyState } from "../study/study_state.ts";
 import { changeFolderRecord } from "../study/study_upkeep.ts";
 import { unreadableText, versionProblem } from "../study/study_warnings.ts";
+import { setFileAside } from "../study/tracking/replaced_results.ts";
 import { hasModel, hasSeekNumbers } from "./core/prediction_request.ts";
 import { droppedFramesReason, frameNumbers, hasEvenSavedTimes } from "./frame_numbers.ts";
 import { findMovedVideos } from "./moved_videos.ts";
@@ -66,7 +72,7 @@ export class CopyWriter implements AsyncDisposable {
   }
 
   /**
-   * Copies the version that counts, unless the video has its copy.
+   * Copies the version that counts, unless the video has a copy that is edited or current.
    *
    * @throws {LabelsRefused} If that version is unreadable.
    */
@@ -76,17 +82,19 @@ export class CopyWriter implements AsyncDisposable {
   ): Promise<CopyOutcome> {
     const { disk } = this.#study;
     const video = await this.#study.video(predictions);
+    const whole = await this.#study.recording(predictions);
     const record = await ifPresent(disk.folderRecord(this.#folder));
     const isListed = !isNew && (record?.copies[recordedPath(this.#folder, file)] !== undefined ||
-      video.runs.some(({ copies }) => copies.some(({ path }) => path === file)));
+      whole.runs.some(({ copies }) => copies.some(({ path }) => path === file)));
     const found = await disk.file(file);
     const own = found.state === "unknown" ? faultOf(file, found) : undefined;
     const fault = video.verdict.type === "unreadable" ? video.verdict.fault : own;
     const isThere = found.state === "present";
     if (fault && !(isListed && isThere)) return { type: "left_out", reason: unreadableText(fault) };
-    const renamed = isListed && video.files.find(({ path }) => dirname(path) === dirname(file));
+    const renamed = isListed && whole.files.find(({ path }) => dirname(path) === dirname(file));
     const kept = isThere ? file : renamed && renamed.path;
-    if (kept) {
+    const stale = kept && !isNew && isStaleCopy(whole, kept, frames.length > 0) ? kept : undefined;
+    if (kept && !stale) {
       const base = video.files.find((one) => one.path === predictions && !one.isCorrected);
       if (!isListed) this.#records.set(file, await this.#describe(video, predictions, base));
       this.#addSource(video, predictions);
@@ -96,14 +104,23 @@ export class CopyWriter implements AsyncDisposable {
     // If no version counts, a new folder starts from the one that the user has named. A folder that
     // already lists a copy gets no second one, even if the user has moved the first away.
     const takesNamed = video.file === null ? !isListed : named && counts(video, named.sha256);
-    const base = takesNamed ? named : currentOf(video);
+    const base = takesNamed && !stale ? named : currentOf(stale ? whole : video);
     if (base === undefined) {
       return { type: "left_out", reason: versionProblem(video) ?? "It cannot be read." };
     }
-    const written = await this.#write({ source: base.path, predictions, file }, frames, rows);
+    const written = await this.#write(
+      { source: base.path, predictions, file, stale },
+      frames,
+      rows,
+    );
     if (written.type !== "written") return written;
     const { sha256, videos } = written;
-    this.#records.set(file, { ...await this.#describe(video, predictions, base), sha256 });
+    const search = rows.some((row) => row.possibleSwaps) ? {} : { is_unsearched: true } as const;
+    this.#records.set(file, {
+      ...await this.#describe(video, predictions, base),
+      sha256,
+      ...search,
+    });
     this.#addSource(video, predictions);
     return { type: "written", base, videos };
   }
@@ -168,9 +185,11 @@ export class CopyWriter implements AsyncDisposable {
     return await hasEvenSavedTimes(await this.#study.video(predictions), scan.home);
   }
 
-  /** Keeps a copy that has appeared meanwhile. */
+  /** Keeps a copy that has appeared or was saved meanwhile. */
   #write(
-    { source, predictions, file }: Record<"source" | "predictions" | "file", string>,
+    { source, predictions, file, stale }: Record<"source" | "predictions" | "file", string> & {
+      readonly stale: string | undefined;
+    },
     frames: readonly SuggestedSwap[],
     rows: readonly VideoQuality[],
   ) {
@@ -180,7 +199,7 @@ export class CopyWriter implements AsyncDisposable {
       await labels.requireSelfContained([source]);
       await copyContent(source, copy);
       const request = await requestOf(predictions);
-      const moved = await findMovedVideos(source, request, labels);
+      const moved = await findMovedVideos(source, request, { labels, study: this.#study });
       const videos = await labels.addSuggestions({ copy, source, frames, moved });
       for (const { video, videoIndex } of rows) {
         const path = videos[videoIndex ?? 0];
@@ -197,6 +216,12 @@ export class CopyWriter implements AsyncDisposable {
         return { type: "left_out", reason } as const;
       }
       const { sha256 } = await digestFile(copy);
+      if (stale !== undefined) {
+        if (!await this.#study.disk.isUnchanged(stale)) {
+          return { type: "kept", file: stale } as const;
+        }
+        await setFileAside(stale, "earlier");
+      }
       if (!await moveIfAbsent(copy, file)) return { type: "kept", file } as const;
       return { type: "written", sha256, videos: videos.map((video) => video ?? file) } as const;
     });

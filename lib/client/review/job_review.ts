@@ -15,6 +15,8 @@ import {
   type ReviewSource,
   videoKey,
 } from "../../sleap/labels/review/review_source.ts";
+import { KnownPredictions } from "../local/known_predictions.ts";
+import { StudyState } from "../study/study_state.ts";
 import type { Review, ReviewOptions } from "./review_types.ts";
 import { findMovedVideos } from "./moved_videos.ts";
 import { requestOf, type SubmittedJobs } from "./prediction_origin.ts";
@@ -48,7 +50,10 @@ export async function reviewJob(
   const file = newProjectPath(output);
   const frames = reviewSize(wanted);
   const warnings: string[] = [];
-  const sources = await readSources(await quality(), frames, warnings, signal);
+  const sources = await readSources(await quality(), frames, warnings, {
+    known: history.predictions,
+    signal,
+  });
   const candidates = await reviewableFrames(sources, history, warnings);
   const chosen = chooseFrames(candidates, frames, videoKey);
   const [{ metadata } = { metadata: undefined }] = sources;
@@ -87,13 +92,14 @@ async function readSources(
   rows: readonly VideoQuality[],
   frames: number,
   warnings: string[],
-  signal: AbortSignal | undefined,
+  { known, signal }: { readonly known: KnownPredictions; readonly signal: AbortSignal | undefined },
 ): Promise<ReviewedFile[]> {
   const files = Map.groupBy(rows, ({ predictions }) => predictions);
   warnings.push(...unpredictedWarnings(rows));
   const share = Math.max(CANDIDATES_PER_FRAME, Math.ceil(CANDIDATES_MAX / files.size));
   const sections = Math.min(CANDIDATES_PER_FRAME * frames, share);
   await using labels = new ForeignLabels();
+  await using study = new StudyState(known, { findsVideos: true });
   const sources = new Array<ReviewedFile>();
   const read = new Set<string>();
   for (const [file, videos] of files) {
@@ -114,7 +120,7 @@ async function readSources(
         file: current ?? file,
         sections,
         flags: videos.flatMap(flagsOf),
-        moved: await findMovedVideos(current ?? file, await requestOf(file), labels),
+        moved: await findMovedVideos(current ?? file, await requestOf(file), { labels, study }),
       });
       const fault = skeletonFault(source, sources[0]);
       if (fault === undefined) sources.push({ ...source, file, rows: videos });

@@ -26,6 +26,8 @@ export interface Review {
   readonly warnings: readonly string[];
   /** With `swaps`, one entry for each predictions file. */
   readonly copies?: readonly ReviewCopy[];
+  /** With `swaps`, set if no record shows which videos some copies are of. Export them with `use`. */
+  readonly unconfirmed?: true;
   /** With `swaps`, the `max_tracks` that all videos were tracked with, to pass to their export. */
   readonly animals?: number;
 }

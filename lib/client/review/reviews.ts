@@ -7,6 +7,7 @@ import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { LocalStore } from "../local/local_store.ts";
+import { exportCommand } from "../view/export_command.ts";
 import type { Review, ReviewOptions } from "./review_types.ts";
 import { folderQuality } from "../study/folder_quality.ts";
 import { StudyState } from "../study/study_state.ts";
@@ -46,7 +47,8 @@ export function reviewFolder(
     const rows = await folderQuality([resolve(folder)], study);
     if (rows.length > 0) return await study.addTo(rows);
     throw new UsageError(
-      `${folder} has no results of \`sleap-rtc track\`. Name the folder with its predictions, or a job.`,
+      `${folder} has no results of a study. Name a folder with predictions, or a job. To take over ` +
+        `the predictions of other software, run: ${exportCommand(folder)}`,
     );
   }, store);
 }

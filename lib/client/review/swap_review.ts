@@ -9,9 +9,15 @@ import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { type SuggestedSwap, suggestedSwaps } from "../../sleap/quality/suggested_swaps.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
+import { TAKEN_OVER } from "../study/folder_quality.ts";
 import type { Review, ReviewCopy, ReviewOptions } from "./review_types.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
-import { counts, currentOf, type RecordingState } from "../study/core/recording_state.ts";
+import {
+  counts,
+  currentOf,
+  isStaleCopy,
+  type RecordingState,
+} from "../study/core/recording_state.ts";
 import { predictionsOf } from "../study/core/runs.ts";
 import type { Version } from "../study/core/verdict.ts";
 import { StudyState } from "../study/study_state.ts";
@@ -27,6 +33,9 @@ import {
 } from "./review_output.ts";
 import { reviewSize } from "./core/review_size.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
+
+const SEARCH_ADVICE =
+  "Run `sleap-rtc track PREDICTIONS --export csv` on an up-to-date worker, and review again.";
 
 /** A new copy, and the first file of each of its videos. */
 interface WrittenCopy {
@@ -55,7 +64,7 @@ export async function reviewSwaps(
   const all = await quality();
   requireSearched(jobId, all);
   const folder = isOneFile ? dirname(path) : path;
-  await using study = new StudyState(known, { copyFolders: [folder] });
+  await using study = new StudyState(known, { copyFolders: [folder], findsVideos: true });
   const warnings = unpredictedWarnings(all);
   const byFile = await rowsByPredictions(all, folder, study, warnings);
   const sources = [...byFile.keys()];
@@ -103,6 +112,7 @@ export async function reviewSwaps(
     ),
     warnings,
     copies,
+    ...await needsConfirmation(copies, after) && { unconfirmed: true },
     ...animals !== undefined && others.length === 0 && { animals },
   };
 }
@@ -139,11 +149,12 @@ async function rowsByPredictions(
     const own = copied?.copies.find((copy) => copy.folder === folder);
     const isUndecided = counting < 0 &&
       (video?.file !== null || new Set(states.map(({ run }) => run.key)).size > 1);
-    if (own === undefined && isUndecided) {
+    const isRenewed = video && own && isStaleCopy(video, own.path);
+    if ((own === undefined || isRenewed) && isUndecided) {
       unsettled.push(file);
       continue;
     }
-    const isOfOtherRun = copied !== undefined && copied !== video?.run;
+    const isOfOtherRun = copied !== undefined && copied !== video?.run && !isRenewed;
     const source = (isOfOtherRun ? predictionsOf(copied) : undefined) ?? video?.predictions ??
       own?.path ?? file;
     if (isOfOtherRun && video?.file === null && video.files.every((one) => !one.isCorrected)) {
@@ -161,6 +172,17 @@ async function rowsByPredictions(
     );
   }
   return byFile;
+}
+
+async function needsConfirmation(
+  copies: readonly ReviewCopy[],
+  study: StudyState,
+): Promise<boolean> {
+  for (const { file } of copies) {
+    const { run } = await study.recording(file);
+    if (run.video === undefined) return true;
+  }
+  return false;
 }
 
 function placeCount(rows: readonly VideoQuality[]): number {
@@ -182,15 +204,17 @@ function folderPath(output: string): string {
 
 function requireSearched(jobId: string, all: readonly VideoQuality[]): void {
   const rows = all.filter(({ predictions }) => predictions !== undefined);
-  if (rows.some(({ possibleSwaps }) => possibleSwaps !== undefined)) return;
+  // Poses that were taken over can be proofread without a worker, although it alone finds swaps.
+  if (rows.some((row) => row.possibleSwaps !== undefined || row.unmeasured === TAKEN_OVER)) return;
   if (rows.length === 0) throw nothingToReview(jobId, unpredictedWarnings(all).join(" "));
   const unmeasured = rows.find((row) => row.unmeasured !== undefined)?.unmeasured;
   throw nothingToReview(
     jobId,
     rows.every(({ figures }) => figures?.tracks === 0)
       ? "Its predictions have no tracks. Track them with --tracking, or remove --swaps to correct poses."
-      : `Its videos were not searched for them${unmeasured ? ` (${unmeasured})` : ""}. ` +
-        "Run `sleap-rtc track PREDICTIONS --export csv` on an up-to-date worker, and review that job.",
+      : `Its videos were not searched for them${
+        unmeasured ? ` (${unmeasured})` : ""
+      }. ${SEARCH_ADVICE}`,
   );
 }
 
@@ -211,7 +235,7 @@ function copyWarnings(written: readonly WrittenCopy[]): string[] {
     ...unsearched.slice(0, 1).map(({ video }) =>
       `Nothing is suggested in ${
         count(unsearched.length, "video")
-      } without tracks or measurements, such as ${video}.`
+      } without tracks or measurements, such as ${video}. ${SEARCH_ADVICE}`
     ),
     ...unavailableVideoWarnings(written.flatMap(({ videos }) => videos), "."),
   ];

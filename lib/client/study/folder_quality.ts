@@ -9,10 +9,14 @@ import { readFolderContents } from "../../planning/folder_contents.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { isPredictionsFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { ExportPlace } from "../local/export_place.ts";
+import { isForeign } from "./core/runs.ts";
 import { recordedPath } from "./local_paths.ts";
 import type { StudyJob } from "./core/job_record.ts";
 import { ifPresent, type StudyDisk } from "./study_disk.ts";
 import type { StudyState } from "./study_state.ts";
+
+/** Why a recording has no measurements, if no job has read its poses. */
+export const TAKEN_OVER = "other software has predicted it";
 
 /**
  * Returns a row for each video that has results in or below `folders`. A proofreading copy stands for
@@ -30,13 +34,16 @@ export async function folderQuality(
       const video = await study.video(found);
       // A review names the file that it cannot read.
       const own = video.files.filter(({ run }) => run === video.run).map(({ path }) => path);
-      const predictions = own.find((path) => path === video.predictions) ?? own[0] ??
+      const original = own.find((path) => !video.run.copies.some((copy) => copy.path === path));
+      const predictions = own.find((path) => path === video.predictions) ?? original ?? own[0] ??
         video.predictions;
       if (predictions === undefined || inputs.has(predictions)) continue;
       const tracked = predictions === video.predictions ? video.provenance : undefined;
       const paths = await resultNames(predictions, tracked, study.disk);
-      if (paths.length === 0) continue;
-      const record = await readQualityRecord({
+      const isTakenOver = isForeign(video.run) && video.last !== undefined &&
+        video.runs.every(isForeign);
+      if (paths.length === 0 && !isTakenOver) continue;
+      const record = paths.length === 0 ? { unmeasured: TAKEN_OVER } : await readQualityRecord({
         folder: dirname(predictions),
         files: paths.map((path) => ({ path })),
       });

@@ -2,7 +2,6 @@
 
 import { basename, join, resolve } from "node:path";
 import type { ReadResult } from "../../base/read_result.ts";
-import { HOUR_MS } from "../../base/time.ts";
 import { ancestorsOf } from "../../os/platform/paths.ts";
 import {
   isPredictionsFile,
@@ -13,16 +12,12 @@ import {
 } from "../../sleap/runner/result_files.ts";
 import { OLD_COPY_RECORD, oldCopyRecordSchema } from "./compat/old_records.ts";
 import { FOLDER_RECORD } from "./core/file_names.ts";
-import { inputOf, type StudyJob, videoOf } from "./core/job_record.ts";
 import type { RecordedCopy, RecordedResult, Unreadable } from "./core/scan.ts";
 import type { FolderRecord } from "./core/study_records.ts";
 import { faultOf, type StudyDisk } from "./study_disk.ts";
 
 /** The record of a file or of its whole folder. A tag marks one whose name a later job has taken. */
 const JOB_RECORD = /^(?:([^.].*\.slp)\.)?provenance(\.(?:job-[\w-]+|earlier)(?:\.\w+)*)?\.json$/;
-
-/** Copying a study may leave a video this much newer than its poses. Higher: fewer questions. */
-const COPYING_MS = HOUR_MS;
 
 /** Returns the predictions that belong in a folder, whether or not they are still there. */
 export async function resultsIn(
@@ -48,8 +43,7 @@ export async function resultsIn(
       const isOwn = path === basename(path) && path.normalize() === (subject ?? path).normalize();
       if (!isOwn || !(isPredictionsFile(path) || isUnfinishedPoses(path))) continue;
       const state = tag === undefined ? "current" : "earlier";
-      const facts = { job, sha256, origin: job.origin, hasOlderVideo: hasOlderVideo(job) };
-      results.push({ ...facts, path: join(folder, subject ?? path), state });
+      results.push({ job, sha256, origin: job.origin, path: join(folder, subject ?? path), state });
     }
   }
   // Only the computer that submitted a job writes a provenance record, but all save its measurements.
@@ -61,11 +55,6 @@ export async function resultsIn(
     results.push({ ...unknown, path: join(folder, predictions), state: "current" });
   }
   return results;
-}
-
-function hasOlderVideo(job: StudyJob): boolean {
-  const savedMs = Date.parse(inputOf(job)?.modified ?? "");
-  return Date.parse(videoOf(job)?.modified ?? "") <= savedMs + COPYING_MS;
 }
 
 /** Returns the predictions that `track --replace` has set aside from a folder. */

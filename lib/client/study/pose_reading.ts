@@ -3,7 +3,6 @@
  * a model are only identified by their bytes, unless another file could compete with them.
  */
 
-import { dirname } from "node:path";
 import { isJobId } from "../../base/id.ts";
 import type { ReadResult } from "../../base/read_result.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
@@ -14,7 +13,7 @@ import { inputOf, type StudyJob, videoOf } from "./core/job_record.ts";
 import type { StudyLedger } from "./core/ledger.ts";
 import type { PoseFile, Scan, Unreadable } from "./core/scan.ts";
 import { faultOf, ifPresent, type StudyDisk } from "./study_disk.ts";
-import { locate } from "./video_search.ts";
+import { VideoPairing } from "./video_pairing.ts";
 
 export interface ReadingOptions {
   /** Set by `export`, which searches and reads a study however large it is. */
@@ -26,7 +25,7 @@ export interface ReadingOptions {
   readonly assumed?: Set<string> | undefined;
 }
 
-type Records = Pick<Scan, "home" | "paths" | "results" | "copies" | "seen"> & {
+type Records = Pick<Scan, "home" | "paths" | "folders" | "results" | "copies" | "seen"> & {
   ledger: StudyLedger;
 };
 
@@ -74,13 +73,14 @@ export async function readPoseFiles(
   }
   const origins = new Set([...index.origins, ...outlines.values().map((one) => one?.origin ?? "")]);
   const rivals = new Set(index.contested);
+  const pairing = new VideoPairing(disk, records.folders);
   for (const [path, outline] of loose) {
     const videos = await read(path, disk.videoFiles(path));
     if (videos === undefined) continue;
     const [first = path] = videos;
     const isKnown = outline.origin !== null && origins.has(outline.origin);
-    const isResult = outline.hasPredictions && !outline.isSparse && videos.length === 1 &&
-      !isPoseFile(first);
+    const hasPoses = outline.hasPredictions || outline.hasLabels && index.takesLabels;
+    const isResult = hasPoses && !outline.isSparse && videos.length === 1 && !isPoseFile(first);
     if (!isKnown && !isResult && !index.recorded.has(path)) {
       found.labels.set(path, videos);
       continue;
@@ -91,10 +91,10 @@ export async function readPoseFiles(
     const sha256 = signature && await read(path, disk.sha256(path));
     if (signature?.isSelection) found.labels.set(path, videos);
     if (!signature || !sha256 || signature.isSelection) continue;
-    const isProven = index.proven.has(outline.origin ?? "");
-    const linkedVideo = isProven ? undefined : await locate(disk, { path: first }, dirname(path));
+    const isProven = index.proven.has(outline.origin ?? sha256);
+    const pair = isProven ? {} : await pairing.propose(path, first, outline);
     const file = withOutline(unreadFile(path, sha256, signature.digest), outline);
-    found.files.push({ ...file, sample: signature.sample, videos, linkedVideo });
+    found.files.push({ ...file, ...pair, sample: signature.sample, videos });
     rivals.add(isKnown ? outline.origin ?? "" : recordingName(first));
   }
   for (const [file, job] of plain) {
@@ -159,8 +159,10 @@ function indexRecords({ home, paths, results, copies, seen, ledger }: Records) {
     /** The digests of poses, by those of their files. */
     poses: new Map<string | undefined, string>(),
     origins: new Set<string | undefined>(),
-    /** The origins whose videos are known. */
+    /** The origins and the digests whose videos are known. */
     proven: new Set<string | undefined>(),
+    /** Earlier work may have had all its predictions turned into labels. */
+    takesLabels: results.length === 0 || Object.values(ledger.runs).some(({ job }) => !job),
     /** The paths and videos whose poses have to be compared, whichever other files there are. */
     contested: new Set<string | undefined>(seen.flatMap((one) => one.poses ? one.superseded : [])),
   };
@@ -191,9 +193,9 @@ function indexRecords({ home, paths, results, copies, seen, ledger }: Records) {
     const job = byId.get(run);
     if (job !== undefined && sha256 !== undefined) index.written.set(sha256, job);
   }
-  for (const [key, { origin, video, chosen }] of Object.entries(ledger.runs)) {
+  for (const [key, { origin, video, chosen, untouched }] of Object.entries(ledger.runs)) {
     index.origins.add(origin);
-    if (video?.fingerprint !== undefined) index.proven.add(origin);
+    for (const one of video?.fingerprint ? [origin, ...untouched] : []) index.proven.add(one);
     if (!replaced.has(key)) addJob(key, video?.fingerprint);
     if (chosen !== undefined) index.recorded.getOrInsert(paths.resolve(home, chosen), {});
   }

@@ -191,7 +191,7 @@ export async function hasNothingToExport(
   format: ExportFormat,
 ): Promise<boolean> {
   if (format === "csv") return false;
-  if (format !== "nwb") return (await ifPresent(disk.outline(path)))?.hasFrames === false;
+  if (format !== "nwb") return (await ifPresent(disk.outline(path)))?.frames === 0;
   const count = await ifPresent(disk.count(path));
   return count?.animals === 0 && !count.hasLabels;
 }

@@ -111,6 +111,12 @@ export class StudyDisk implements AsyncDisposable {
   readonly fingerprint = memoized((path: string) =>
     this.#cached(path, "fingerprint", () => fingerprintFile(path))
   );
+  readonly videoLengths = memoized((path: string) =>
+    this.#cached(path, "lengths", async () => {
+      const shapes = await (await this.labels()).readShapes(path, undefined);
+      return shapes.flatMap(({ frames }) => frames ?? []);
+    })
+  );
   readonly signature = memoized((path: string) =>
     this.#readPoses(path, "signature", (labels) => labels.poseSignature(path))
   );

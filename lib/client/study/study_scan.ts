@@ -42,6 +42,8 @@ export function readStudyLedger(disk: StudyDisk, home: string): Promise<ReadResu
 export interface ScanOptions extends ReadingOptions {
   /** Folders of copies that the user has named, and that may lie anywhere. */
   readonly copyFolders?: readonly string[] | undefined;
+  /** Whether to look for the video of every run, as a thorough scan does. */
+  readonly findsVideos?: boolean | undefined;
 }
 
 /** Returns the study that has its ledger in `home`, as far as `tree` reaches. */
@@ -59,17 +61,19 @@ export async function readStudy(
   await records.read(ledger, options.copyFolders ?? []);
   const { results, copies, folderRecords, leftOut, unreadable, missingFolders } = records;
   const seen = [...records.marks, ...seenHere(disk, { home, results, copies })];
-  const common = { home, paths: LOCAL_PATHS, results, copies, seen };
+  const common = { home, paths: LOCAL_PATHS, folders: records.folders, results, copies, seen };
   const poses = await readPoseFiles(disk, records.poseFiles, { ...common, ledger }, options);
   for (const path of poses.labels.keys()) leftOut.set(path, "labels");
   const wanted = wantedVideos({ home, results, copies, ledger }, options);
-  const videos = await findStudyVideos(disk, tree, wanted);
+  const linked: WantedVideo[] = [];
   for (const { linkedVideo: path } of poses.files) {
-    if (path !== undefined) videos.set(path, await ifPresent(disk.fingerprint(path)));
+    const fingerprint = path && await ifPresent(disk.fingerprint(path));
+    if (path && fingerprint) linked.push({ path, fingerprint, near: home });
   }
+  const videos = await findStudyVideos(disk, tree, [...wanted, ...linked]);
+  for (const { path, fingerprint } of linked) videos.set(path, fingerprint);
   const scan: found.Scan = {
     ...common,
-    folders: records.folders,
     files: poses.files,
     folderRecords,
     videos,
@@ -290,10 +294,10 @@ function seenHere(
   });
 }
 
-/** Only `export` needs every video. Any other command has to tell copies of one video apart. */
+/** A command that does not need every video still has to tell copies of one video apart. */
 function wantedVideos(
   { home, results, copies, ledger }: Records & { readonly ledger: StudyLedger },
-  { isThorough }: ScanOptions,
+  { isThorough, findsVideos = isThorough }: ScanOptions,
 ): WantedVideo[] {
   const names = new Map(Object.entries(ledger.recordings).map(([name, { run }]) => [run, name]));
   const byRun = new Map<string, WantedVideo>();
@@ -307,14 +311,15 @@ function wantedVideos(
   }
   for (const { path, job } of results) {
     const video = videoOf(job);
-    if (job && video) byRun.set(job.job_id, { ...video, near: dirname(path) });
+    const submittedAt = job?.request.submitted_at;
+    if (job && video) byRun.set(job.job_id, { ...video, submittedAt, near: dirname(path) });
   }
   const all = [...byRun].map(([key, video]) => {
     const name = names.get(key);
     return { ...video, ...name && { name } };
   });
   const byContent = Map.groupBy(all, ({ fingerprint }) => fingerprint);
-  return isThorough ? all : [...byContent.values()].filter(({ length }) => length > 1).flat();
+  return findsVideos ? all : [...byContent.values()].filter(({ length }) => length > 1).flat();
 }
 
 async function labelledVideos(

@@ -14,7 +14,8 @@ import {
   recordingViewOf,
 } from "./core/recording_state.ts";
 import { newRun, recordedPaths } from "./core/runs.ts";
-import type { DecidedStudy } from "./core/study.ts";
+import type { DecidedStudy, StudyRecording } from "./core/study.ts";
+import { videoRecordings } from "./core/trackings.ts";
 import { unreadFile } from "./pose_reading.ts";
 import { judgeExports, judgeTables } from "./saved_exports.ts";
 import { ifPresent, StudyDisk } from "./study_disk.ts";
@@ -30,11 +31,14 @@ interface StudyHints {
   /** Folders of copies that the user has named, and that may lie anywhere. */
   readonly copyFolders?: readonly string[];
   readonly exportPlaces?: readonly ExportNames[];
+  /** Whether to look for the video of every recording, and not only for those that have copies. */
+  readonly findsVideos?: boolean;
 }
 
 interface NearbyStudy {
   readonly study: DecidedStudy;
   readonly find: ReturnType<typeof recordingFinder>;
+  readonly findByVideo: ReturnType<typeof videoRecordings>;
   /** The files that were taken to be unchanged, without a read. */
   readonly assumed: ReadonlySet<string>;
 }
@@ -42,17 +46,17 @@ interface NearbyStudy {
 /** A snapshot, which scans each study once. Take a new one after the files have changed. */
 export class StudyState implements AsyncDisposable {
   readonly disk: StudyDisk;
-  readonly #copyFolders: StudyHints["copyFolders"];
+  readonly #hints: StudyHints;
   /** By the file that is exported. */
   readonly #exportPlaces: ReadonlyMap<string, readonly ExportNames[]>;
   /** By the top of the folders that were searched. */
   readonly #studies = new Map<string, Promise<NearbyStudy>>();
   readonly #verified = new Map<string, Promise<NearbyStudy>>();
 
-  constructor(known: KnownPredictions, { copyFolders, exportPlaces = [] }: StudyHints = {}) {
+  constructor(known: KnownPredictions, hints: StudyHints = {}) {
     this.disk = new StudyDisk(known);
-    this.#copyFolders = copyFolders;
-    this.#exportPlaces = Map.groupBy(exportPlaces, ({ predictions }) => predictions);
+    this.#hints = hints;
+    this.#exportPlaces = Map.groupBy(hints.exportPlaces ?? [], ({ predictions }) => predictions);
   }
 
   /** Returns the study around a folder. Files that have their recorded size count as unchanged. */
@@ -69,6 +73,23 @@ export class StudyState implements AsyncDisposable {
   /** Returns the state of a video as the job that made or exported `file` reports it. */
   video(file: string): Promise<RecordingState> {
     return this.#video(resolve(file));
+  }
+
+  /**
+   * Returns the recordings of a video in the studies around `folders`.
+   *
+   * @param stem The prefix that its results would get.
+   */
+  async recordingsOf(
+    path: string,
+    stem: string,
+    folders: readonly string[],
+  ): Promise<StudyRecording[]> {
+    const found = new Set<StudyRecording>();
+    for (const folder of folders) {
+      for (const one of await this.#findByVideo({ path, stem }, folder)) found.add(one);
+    }
+    return [...found];
   }
 
   /** Returns the same text for all files of one recording. */
@@ -119,10 +140,36 @@ export class StudyState implements AsyncDisposable {
     const { study, find, assumed } = await this.#scan(dirname(file), assumes);
     const view = find(file) ?? find(await this.disk.spelled(study.scan.home, file));
     if (view === undefined) return { view: await this.#loneFile(file), study };
-    for (const { path, sha256 } of view.files.filter(({ path }) => assumed.has(path))) {
-      if (await ifPresent(this.disk.sha256(path)) !== sha256) return await this.#find(file, false);
+    return await this.#areAsAssumed([view], assumed)
+      ? { view, study }
+      : await this.#find(file, false);
+  }
+
+  async #findByVideo(
+    video: { readonly path: string; readonly stem: string },
+    folder: string,
+    assumes = true,
+  ): Promise<StudyRecording[]> {
+    const { study: { scan, recordings }, findByVideo, assumed } = await this.#scan(folder, assumes);
+    if (recordings.length === 0) return [];
+    // The scan has identified each of the study's videos that may have been tracked.
+    const fingerprint = scan.videos.has(video.path)
+      ? scan.videos.get(video.path)
+      : await ifPresent(this.disk.fingerprint(video.path));
+    const found = fingerprint === undefined ? [] : findByVideo({ ...video, fingerprint });
+    return await this.#areAsAssumed(found, assumed)
+      ? found
+      : await this.#findByVideo(video, folder, false);
+  }
+
+  async #areAsAssumed(
+    recordings: readonly StudyRecording[],
+    assumed: ReadonlySet<string>,
+  ): Promise<boolean> {
+    for (const { path, sha256 } of recordings.flatMap(({ files }) => files)) {
+      if (assumed.has(path) && await ifPresent(this.disk.sha256(path)) !== sha256) return false;
     }
-    return { view, study };
+    return true;
   }
 
   /** A labels project can be exported too, although it belongs to no recording. */
@@ -150,11 +197,16 @@ export class StudyState implements AsyncDisposable {
       async () => {
         const assumed = new Set<string>();
         const study = await readStudy(this.disk, place, {
+          ...this.#hints,
           isThorough: false,
-          copyFolders: this.#copyFolders,
           assumed: assumes ? assumed : undefined,
         });
-        return { study, find: recordingFinder(study), assumed };
+        return {
+          study,
+          find: recordingFinder(study),
+          findByVideo: videoRecordings(study),
+          assumed,
+        };
       },
     ));
   }

@@ -10,7 +10,7 @@ import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
 import { CORRECTION_ENDING, OLD_COPY_RECORD } from "./compat/old_records.ts";
 import { FOLDER_RECORD, isPoseFile } from "./core/file_names.ts";
-import type { RecordedModelFile, StudyJob } from "./core/job_record.ts";
+import { type RecordedModelFile, type StudyJob, weightsOf } from "./core/job_record.ts";
 import type { PlacedExport, RecordingState, RecordingView } from "./core/recording_state.ts";
 import type { Unreadable } from "./core/scan.ts";
 
@@ -122,12 +122,7 @@ export function lossText(file: string, choice: string): string {
 export function mixedModelWarning(
   reported: readonly { readonly name: string; readonly model: readonly RecordedModelFile[] }[],
 ): string | undefined {
-  const byModel = Map.groupBy(
-    reported,
-    ({ model }) =>
-      model.filter(({ path }) => /\.(ckpt|h5|safetensors)$/.test(path))
-        .map(({ sha256, fingerprint }) => sha256 ?? fingerprint).sort().join(),
-  );
+  const byModel = Map.groupBy(reported, ({ model }) => weightsOf(model));
   byModel.delete("");
   if (byModel.size < 2) return undefined;
   const groups = [...byModel.values()].slice(0, 3).map(({ length, 0: first }) =>

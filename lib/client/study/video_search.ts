@@ -2,6 +2,7 @@
 
 import { dirname, extname, isAbsolute, join } from "node:path";
 import { videoPattern } from "../../base/video_type.ts";
+import { STAMP_TICK_MS } from "../../os/disk/file_stamp.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { foreignPathOf } from "../../sleap/runner/foreign_path.ts";
 import { isVideoName, recordingName, spellingKey } from "./core/file_names.ts";
@@ -14,6 +15,8 @@ const POSSIBLE_VIDEO = videoPattern("movie", "foreign", "tiff", "hdf5");
 
 export type WantedFile = Pick<RecordedInput, "path" | "modified" | "inode"> & {
   readonly fingerprint?: string | undefined;
+  /** When the record was made. A file whose status has not changed since then need not be read. */
+  readonly submittedAt?: string | undefined;
 };
 
 /** A video that a record names. */
@@ -58,13 +61,15 @@ export async function locate(
 }
 
 async function hasContent(disk: StudyDisk, path: string, wanted: WantedFile): Promise<boolean> {
-  const { fingerprint, modified, inode } = wanted;
+  const { fingerprint, modified, inode, submittedAt = "" } = wanted;
   const info = await ifPresent(disk.file(path));
   if (info === undefined || fingerprint === undefined) return info !== undefined;
   // A fingerprint begins with the size, which settles most candidates without a read.
   if (info.size !== parseInt(fingerprint)) return false;
-  if (inode && inode === info.ino && modified === info.mtime?.toISOString()) return true;
-  return await ifPresent(disk.fingerprint(path)) === fingerprint;
+  // `cp -p` over a file keeps its inode, and may keep its date.
+  const isUntouched = inode === info.ino && modified === info.mtime?.toISOString() &&
+    (info.ctime?.getTime() ?? Infinity) + STAMP_TICK_MS < Date.parse(submittedAt);
+  return isUntouched || await ifPresent(disk.fingerprint(path)) === fingerprint;
 }
 
 /**

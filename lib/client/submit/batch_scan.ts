@@ -1,9 +1,11 @@
 /** Finds the videos of a batch that already have predictions or a task, before it is submitted. */
 
-import { basename, dirname, resolve } from "node:path";
+import { basename, dirname } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { pathExistsSync } from "../../os/disk/existence.ts";
+import type { NoteListener } from "../../base/note.ts";
+import { shownPath } from "../../os/shown_path.ts";
+import { isVideoInput } from "../../planning/named_files.ts";
 import { count } from "../../text/amount.ts";
 import { badInput, UsageError } from "../../base/usage_error.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
@@ -16,17 +18,19 @@ import { isMisnamed } from "../../os/misnamed_file.ts";
 import { parentJobId, TASKS_MAX } from "../../protocol/job/task.ts";
 import { type BatchPlan, prepareInput } from "../../planning/job_plan.ts";
 import { exportStems, resultStems } from "../../planning/result_stems.ts";
+import { someNames } from "../../text/name_list.ts";
 import type { JobContext, RoomConnection } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
-import { type Destination, findEarlierTrackings } from "../follow/earlier_trackings.ts";
+import type { Tracking } from "../study/core/trackings.ts";
+import { OutdatedPredictions } from "../study/tracking/earlier_predictions.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { StudyState } from "../study/study_state.ts";
 import { knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { readRunLog } from "../tasks/run_log.ts";
-import { partialStudyWarnings, supersededFiles } from "./current_exports.ts";
-import { checkFinished, type FinishedVideo } from "./finished_videos.ts";
-import { outdatedRefusal, replacesAll } from "./replacement_plan.ts";
+import { partialStudyWarnings, supersededFiles } from "../study/current_exports.ts";
+import { FinishedVideos } from "./finished_videos.ts";
+import { outdatedRefusal, replacesAll } from "../study/tracking/replacement_plan.ts";
 import { withScanProgress } from "./scan_progress.ts";
 import { downloadStopped, partialRecordsOf } from "./stopped_predictions.ts";
 
@@ -50,19 +54,27 @@ export async function scanBatch(
   return plan.description.resume ? videos : requireNewBatch(videos);
 }
 
-/** Remembers each video's provenance record as the scan saw it. Every download writes a new one. */
+/** Remembers each video's provenance records as the scan saw them. Every download writes a new one. */
 class SeenRecords {
-  readonly #seen = new Map<string, { readonly find: () => string; readonly version: string }>();
+  readonly #seen = new Map<string, { readonly read: () => string; readonly version: string }>();
 
-  /** @param find Returns the record's path, which changes if results arrive beside proofread ones. */
-  add(video: string, find: () => string): void {
-    this.#seen.set(video, { find, version: versionOf(find()) });
+  add(video: string, read: () => string): void {
+    this.#seen.set(video, { read, version: read() });
   }
 
   hasChanged(video: string): boolean {
     const seen = this.#seen.get(video);
-    return seen !== undefined && versionOf(seen.find()) !== seen.version;
+    return seen !== undefined && seen.read() !== seen.version;
   }
+}
+
+/** Results arrive under a later name if proofread ones have the usual name. */
+function recordsAt(place: VideoPlace | undefined, taken: ReadonlySet<string>): string {
+  if (place === undefined) return "";
+  const later = place instanceof ExportPlace || !place.hasPredictionsSync()
+    ? undefined
+    : successorOf(place, taken);
+  return versionOf(place.record) + recordsAt(later, taken);
 }
 
 /** A stamp would not do, because a file that was just written has none. */
@@ -145,7 +157,10 @@ async function scanFiles(
   const exportPlaces = isExportOnly
     ? files.map((file, at) => new ExportPlace(file, stems[at]))
     : [];
-  await using study = new StudyState(store.predictions, { exportPlaces });
+  await using study = new StudyState(store.predictions, {
+    exportPlaces,
+    findsVideos: !isExportOnly,
+  });
   const superseded = isExportOnly
     ? await supersededFiles(files, description.files, study)
     : undefined;
@@ -157,43 +172,51 @@ async function scanFiles(
   const taken = new Set(stems);
   const skipped = new Set(description.skip);
   const inputs = new FileSet([...files, ...description.files]);
-  const videos: (Omit<BatchVideo, "found"> & FinishedVideo)[] = [];
-  const finished: FinishedVideo[] = [];
-  const report = (progress: string) => context.tell(`Looking for predictions: ${progress}`);
+  const usual = files.map((file, at) => exportPlaces[at] ?? new VideoPlace(stems[at] ?? file));
+  // This comes before the study is read, so that no results can arrive unseen in between.
+  files.forEach((file, at) => records.add(file, () => recordsAt(usual[at], taken)));
+  await using finished = new FinishedVideos(plan, study, options);
+  const scanned: BatchVideo[] = [];
+  const outdated = new Map<BatchVideo, OutdatedPredictions>();
+  const elsewhere = new Map<string, string>();
+  const report = (progress: string) => {
+    context.tell(`Looking for predictions: ${progress}`);
+    store.predictions.save();
+  };
   for await (const [index, file] of withScanProgress(files, signal, report)) {
-    const findPlace = () =>
-      exportPlaces[index] ?? latestPlace(new VideoPlace(stems[index] ?? file), taken);
-    records.add(file, () => findPlace().record);
-    const place = findPlace();
-    if (skipped.has(place.stem)) continue;
-    const { predictions } = place;
-    const corrected = superseded?.get(predictions);
+    const named = usual[index] ?? new VideoPlace(file);
+    const corrected = superseded?.get(named.predictions);
     if (corrected !== undefined) {
       context.tell(
         `Skipping ${file}, because ${basename(corrected)} is the same video with corrections.`,
       );
       continue;
     }
-    const input = isExportOnly ? undefined : inputs.find(predictions);
+    const input = isExportOnly ? undefined : inputs.find(named.predictions);
     if (input !== undefined) {
       throw new UsageError(
         `The predictions for ${file} would replace the input ${input}. Choose another --output.`,
       );
     }
-    const earlier = submitted.get(place.stem);
+    if (skipped.has(named.stem)) continue;
     // A misnamed video fails when its turn comes.
     const { size: bytes, isFile } = isMisnamed(file)
       ? { size: 0, isFile: false }
       : Deno.statSync(file);
-    const video = { file, isFile, subfolder: subfolders?.[index], bytes, place, earlier };
-    videos.push(video);
-    if (isExportOnly ? pathExistsSync(place.record) : place.hasPredictionsSync()) {
-      finished.push(video);
-    }
+    const standing = await finished.standingOf(file, named, isFile && isVideoInput(file));
+    const { found } = standing;
+    if (standing.elsewhere !== undefined) elsewhere.set(file, standing.elsewhere);
+    const trackings = description.replace && !found ? standing.trackings ?? [] : [];
+    const place = found || isExportOnly
+      ? standing.place
+      : freePlace(standing.place, trackings, taken);
+    if (standing.elsewhere !== undefined || skipped.has(place.stem)) continue;
+    const last = submitted.get(place.stem);
+    const earlier = last && replacesAll(last, trackings) ? last : undefined;
+    const video = { file, subfolder: subfolders?.[index], bytes, place, earlier, found, trackings };
+    scanned.push(video);
+    if (standing.outdated) outdated.set(video, standing.outdated);
   }
-  requireTaskCount(videos.length - finished.length);
-  const known = store.predictions;
-  const { counts, outdated } = await checkFinished(finished, plan, { known, study, options });
   if (outdated.size > 0 && !description.replace) {
     const jobs = await store.summaries(context.tell);
     throw outdatedRefusal(outdated, (id) => {
@@ -201,21 +224,9 @@ async function scanFiles(
       return training && { run_name: training.runName };
     });
   }
-  requireTaskCount(videos.length - counts.size);
-  const open = description.replace ? videos.filter((video) => !counts.has(video)) : [];
-  const trackingsByVideo = await findEarlierTrackings(destinationsOf(open, plan), known, signal);
-  const scanned = videos.map((video): BatchVideo => {
-    const found = counts.get(video);
-    const trackings = found ? [] : trackingsByVideo.get(resolve(video.file)) ?? [];
-    const isOccupied = outdated.has(video) &&
-      !trackings.some((one) =>
-        one.type === "untouched" && one.predictions === video.place.predictions
-      );
-    const place = isOccupied ? successorOf(video.place, taken) : video.place;
-    const last = isOccupied ? submitted.get(place.stem) : video.earlier;
-    const earlier = last && replacesAll(last, trackings) ? last : undefined;
-    return { ...video, place, earlier, found, trackings };
-  });
+  requireTaskCount(scanned.filter(({ found }) => !found).length);
+  if (description.resume) tellKept(finished.edited, elsewhere, context.tell);
+  else if (elsewhere.size > 0) throw takenOverRefusal(elsewhere);
   if (!description.resume || isExportOnly) return scanned;
   const stopped = await partialRecordsOf(scanned.map(({ place }) => place.stem));
   return scanned.map((video) => ({ ...video, stopped: stopped.get(video.place.stem) }));
@@ -227,21 +238,45 @@ function successorOf(place: VideoPlace, taken: ReadonlySet<string>): VideoPlace 
   return taken.has(next.stem) ? successorOf(next, taken) : next;
 }
 
-/** A proofread video that was tracked again has its newest predictions under another name. */
-function latestPlace(place: VideoPlace, taken: ReadonlySet<string>): VideoPlace {
-  const next = successorOf(place, taken);
-  return next.hasPredictionsSync() ? latestPlace(next, taken) : place;
+/** Predictions that `--replace` does not set aside keep their name. */
+function freePlace(
+  place: VideoPlace,
+  trackings: readonly Tracking[],
+  taken: ReadonlySet<string>,
+): VideoPlace {
+  const isFreed = trackings.some((one) => one.replaceable && one.predictions === place.predictions);
+  if (isFreed || !place.hasPredictionsSync()) return place;
+  return freePlace(successorOf(place, taken), trackings, taken);
 }
 
-function destinationsOf(
-  videos: readonly FinishedVideo[],
-  { description }: BatchPlan,
-): Destination[] {
-  const { output } = description;
-  const folders = new Set(
-    videos.map(({ place }) => output ? resolve(output) : dirname(place.stem)),
+function tellKept(
+  edited: readonly string[],
+  elsewhere: ReadonlyMap<string, string>,
+  tell: NoteListener,
+): void {
+  if (edited.length > 1) {
+    const names = someNames(edited.map(shownPath));
+    tell(`Keeping ${edited.length} files that were edited after their download: ${names}`);
+  }
+  for (const file of edited) {
+    const kind = edited.length > 1 ? "detail" : undefined;
+    tell(`Keeping ${file}, which was edited after it was downloaded`, kind);
+  }
+  if (elsewhere.size > 0) tell(`Skipping ${alreadyTracked(elsewhere)}.`);
+}
+
+function takenOverRefusal(elsewhere: ReadonlyMap<string, string>): UsageError {
+  return new UsageError(
+    `This batch has ${alreadyTracked(elsewhere)}. Add --resume to track only the rest, or ` +
+      "--replace to track all.",
   );
-  return [...folders].map((folder) => ({ folder, parent: output ? undefined : dirname(folder) }));
+}
+
+function alreadyTracked(elsewhere: ReadonlyMap<string, string>): string {
+  const [[video, file] = ["", ""]] = elsewhere;
+  return `${count(elsewhere.size, "video")} that the study has poses of, such as ${
+    shownPath(video)
+  } in ${shownPath(file)}`;
 }
 
 function requireTaskCount(open: number): void {

@@ -1,159 +1,151 @@
-/** Checks the existing predictions of a batch, and repeats a check only if one of its files has changed. */
+/** Compares the work that a batch's inputs already have with the work that the batch asks for. */
 
-import { dirname, join, resolve } from "node:path";
-import { someNames } from "../../text/name_list.ts";
-import { PROVENANCE_NAME, provenancePathOf } from "../../sleap/runner/result_files.ts";
-import type { LinkedOptions } from "../../remote/room/linked_session.ts";
-import { localFiles, resultOptions } from "../../remote/run/request_info.ts";
-import { sha256OfText } from "../../files/transfer/file_digest.ts";
-import { fileStampSync } from "../../os/disk/file_stamp.ts";
-import { shownPath } from "../../os/shown_path.ts";
-import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
-import { FOLDER_VIDEO } from "../../planning/folder_contents.ts";
+import { basename, dirname } from "node:path";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import type { PreparedJob, SentJob } from "../../planning/input_option.ts";
 import { type BatchPlan, buildRequest, prepareInput } from "../../planning/job_plan.ts";
 import { isVideoInput } from "../../planning/named_files.ts";
+import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
-import { EarlierPredictions, OutdatedPredictions } from "../local/earlier_predictions.ts";
+import { nameOf } from "../../sleap/runner/foreign_path.ts";
 import { ExportPlace } from "../local/export_place.ts";
-import type { KnownPredictions } from "../local/known_predictions.ts";
-import type { VideoPlace } from "../local/video_place.ts";
-import type { StudyState } from "../study/study_state.ts";
-import { hasCurrentExports } from "./current_exports.ts";
-import { withScanProgress } from "./scan_progress.ts";
+import { VideoPlace } from "../local/video_place.ts";
+import { inputOf, isTrackerOnly } from "../study/core/job_record.ts";
+import { isNamedAfter, stemOf, type Tracking } from "../study/core/trackings.ts";
+import { hasCurrentExports } from "../study/current_exports.ts";
+import { StudyState } from "../study/study_state.ts";
+import { EarlierPredictions, OutdatedPredictions } from "../study/tracking/earlier_predictions.ts";
+import { findTrackings } from "../study/tracking/video_trackings.ts";
 import { askWorkerVideoDigest, isWorkerVideo } from "./worker_video_digest.ts";
 
-/** A video that has predictions. */
-export interface FinishedVideo {
-  readonly file: string;
-  readonly isFile: boolean;
+/** What a batch has to do about one input. */
+export interface Standing {
+  /** Where its results are, or will be. */
   readonly place: VideoPlace;
+  /** Set if it has the results that the batch asks for. */
+  readonly found?: PredictionCount | undefined;
+  /** Set if it has those of another model or other options, which only `--replace` tracks again. */
+  readonly outdated?: OutdatedPredictions;
+  /** The file that has its poses, if they count as done but are no batch's results. */
+  readonly elsewhere?: string | undefined;
+  /** Its trackings in the study. */
+  readonly trackings?: readonly Tracking[];
 }
 
-/** The job of any plain video, and the stamp of its models and options. */
-interface CommonJob {
-  readonly job: PreparedJob;
-  readonly stamp: string | undefined;
-}
+export class FinishedVideos implements AsyncDisposable {
+  /** The results that were changed since their download, and are kept. */
+  readonly edited: string[] = [];
+  readonly #plan: BatchPlan;
+  readonly #study: StudyState;
+  readonly #options: LinkedOptions;
+  readonly #earlier: EarlierPredictions;
+  /** The jobs of two videos differ only in their input and name, so one stands for all. */
+  #job: PreparedJob | undefined;
 
-/** The videos that need no work, with their counts, and those that only `--replace` tracks again. */
-export interface CheckedVideos {
-  readonly counts: ReadonlyMap<FinishedVideo, PredictionCount>;
-  readonly outdated: ReadonlyMap<FinishedVideo, OutdatedPredictions>;
-}
-
-/**
- * Returns the counts of the videos' predictions. A long check reports its progress, and keeps it if
- * it is interrupted. A file whose exports are outdated has no count.
- *
- * @throws {UsageError} If predictions are unreadable, or neither those that the plan would make nor
- *   ones that `--replace` is meant for.
- */
-export async function checkFinished(
-  videos: readonly FinishedVideo[],
-  plan: BatchPlan,
-  { known, study, options }: {
-    readonly known: KnownPredictions;
-    readonly study: StudyState;
-    readonly options: LinkedOptions;
-  },
-): Promise<CheckedVideos> {
-  const outdated = new Map<FinishedVideo, OutdatedPredictions>();
-  const counts = new Map<FinishedVideo, PredictionCount>();
-  await using earlier = new EarlierPredictions(known);
-  const first = videos.find(isPlain);
-  await using job = first && await prepareInput(plan, first.file);
-  const common = job && !job.unpacked && !job.videos?.length
-    ? { job, stamp: jobStamp(job) }
-    : undefined;
-  const report = (progress: string) => {
-    plan.context.tell(`Checking existing predictions: ${progress}`);
-    known.save();
-  };
-  const kept: { readonly predictions: string; readonly warning: string }[] = [];
-  for await (const [, video] of withScanProgress(videos, options.signal, report)) {
-    const { predictions } = video.place;
-    if (video.place instanceof ExportPlace) {
-      if (await hasCurrentExports(video.place, study, plan.tracking)) {
-        counts.set(video, await earlier.count(predictions));
-      }
-      continue;
-    }
-    const { count } = known.get(predictions, fileStampSync(predictions));
-    const found = count ?? await earlier.count(predictions);
-    try {
-      const warning = await verify(
-        video,
-        plan,
-        { earlier, options },
-        isPlain(video) ? common : undefined,
-      );
-      counts.set(video, found);
-      if (warning !== undefined && plan.description.resume) kept.push({ predictions, warning });
-    } catch (error) {
-      if (!(error instanceof OutdatedPredictions) || !isVideoInput(video.file)) throw error;
-      if (error.change.isOnlyExports && !plan.description.replace) throw error;
-      outdated.set(video, error);
-    }
+  constructor(plan: BatchPlan, study: StudyState, options: LinkedOptions) {
+    this.#plan = plan;
+    this.#study = study;
+    this.#options = options;
+    this.#earlier = new EarlierPredictions(study.disk.known);
   }
-  if (kept.length > 1) plan.context.tell(keptText(kept.map(({ predictions }) => predictions)));
-  for (const { warning } of kept) {
-    plan.context.tell(warning, kept.length > 1 ? "detail" : undefined);
+
+  /**
+   * @param usual The place that the input's name gives its results.
+   * @throws {UsageError} If that has predictions which are unreadable, or may be of another input.
+   */
+  async standingOf(file: string, usual: VideoPlace, isVideo: boolean): Promise<Standing> {
+    if (usual instanceof ExportPlace) {
+      const isCurrent = pathExistsSync(usual.record) &&
+        await hasCurrentExports(usual, this.#study, this.#plan.tracking);
+      return isCurrent ? await this.#doneAt(usual) : { place: usual };
+    }
+    // A study records videos, and not labels or folders of images.
+    if (!isVideo) return await this.#verified(file, usual);
+    const { output } = this.#plan.description;
+    const { all, done } = await findTrackings(this.#study, file, { stem: usual.stem, output });
+    return { ...await this.#ofVideo(file, usual, done), trackings: all };
   }
-  return { counts, outdated };
-}
 
-function keptText(files: readonly string[]): string {
-  const names = someNames(files.map(shownPath));
-  return `Keeping ${files.length} files that were edited after their download: ${names}`;
-}
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#job?.[Symbol.asyncDispose]();
+    await this.#earlier[Symbol.asyncDispose]();
+  }
 
-async function verify(
-  { file, place: { predictions, folder: outputFolder } }: FinishedVideo,
-  plan: BatchPlan,
-  { earlier, options }: { readonly earlier: EarlierPredictions; readonly options: LinkedOptions },
-  common: CommonJob | undefined,
-): Promise<string | undefined> {
-  const requestOf = (job: PreparedJob, sent?: SentJob) =>
-    buildRequest(plan.description, job, { mounts: plan.context.mounts, outputFolder }, sent);
-  if (common === undefined) {
-    await using job = await prepareInput(plan, file);
-    const askWorkers = () => askWorkerVideoDigest(job, (sent) => requestOf(job, sent), options);
-    const readsWorkerVideos = job.videos?.some(isWorkerVideo);
-    return await earlier.verify(
-      predictions,
-      requestOf(job),
-      readsWorkerVideos ? askWorkers : undefined,
+  async #ofVideo(file: string, usual: VideoPlace, done: readonly Tracking[]): Promise<Standing> {
+    const { resume, replace } = this.#plan.description;
+    const predicted = done.filter(({ job }) => job !== undefined && !isTrackerOnly(job))
+      .sort((one, other) => submittedAt(one) < submittedAt(other) ? 1 : -1);
+    const placed = predicted.filter(placeOf);
+    const own = placed.find((one) => isNamedAfter(usual.stem, one));
+    const isTakenOver = done.some(({ isTakenOver }) => isTakenOver);
+    // A script reads results by their name, so those of another video must not keep this one's.
+    const hasOwnName = own || isTakenOver && done.some(({ file }) => file === usual.predictions);
+    if (!hasOwnName && usual.hasPredictionsSync()) {
+      return await this.#verified(file, usual);
+    }
+    // A renamed video has its results under its old name.
+    const last = own ?? placed.find((one) =>
+      dirname(one.predictions) === dirname(usual.stem) &&
+      nameOf(inputOf(one.job)?.path ?? "") !== basename(file)
     );
+    const outdated = last && await this.#changeOf(last, file);
+    if (outdated) return { place: (own && placeOf(own)) ?? usual, outdated };
+    if (last) return await this.#doneBy(last, usual);
+    const mayReuse = resume && (!replace || done.length === 1);
+    for (const tracking of mayReuse ? predicted : []) {
+      if (!await this.#changeOf(tracking, file)) return await this.#doneBy(tracking, usual);
+    }
+    return { place: usual, elsewhere: isTakenOver && !replace ? done[0]?.file : undefined };
   }
-  const stamps = [common.stamp, ...[file, provenancePathOf(predictions)].map(fileStampSync)];
-  const basis = stamps.includes(undefined) ? undefined : [resolve(file), ...stamps].join();
-  return await earlier.verifyOnce(
-    predictions,
-    basis,
-    () => requestOf({ ...common.job, packagePath: file }),
-  );
+
+  async #changeOf(
+    { job, predictions }: Tracking,
+    file: string,
+  ): Promise<OutdatedPredictions | undefined> {
+    this.#job ??= await prepareInput(this.#plan, file);
+    return job &&
+      await this.#earlier.changeOf(predictions, job.request, { ...this.#job, packagePath: file });
+  }
+
+  async #doneBy(tracking: Tracking, usual: VideoPlace): Promise<Standing> {
+    const place = placeOf(tracking);
+    if (place === undefined) return { place: usual, elsewhere: tracking.file };
+    if (tracking.isEdited) this.edited.push(place.predictions);
+    return await this.#doneAt(place);
+  }
+
+  async #doneAt(place: VideoPlace): Promise<Standing> {
+    return { place, found: await this.#earlier.count(place.predictions) };
+  }
+
+  /** Predictions that no study accounts for are kept only if their own record proves them right. */
+  async #verified(file: string, place: VideoPlace): Promise<Standing> {
+    if (!place.hasPredictionsSync()) return { place };
+    const { description, context: { mounts } } = this.#plan;
+    const done = await this.#doneAt(place);
+    await using job = await prepareInput(this.#plan, file);
+    const requestOf = (sent?: SentJob) =>
+      buildRequest(description, job, { mounts, outputFolder: place.folder }, sent);
+    const askWorkers = job.videos?.some(isWorkerVideo)
+      ? () => askWorkerVideoDigest(job, requestOf, this.#options)
+      : undefined;
+    try {
+      const { isEdited } = await this.#earlier.verify(place.predictions, requestOf(), askWorkers);
+      if (isEdited) this.edited.push(place.predictions);
+      return done;
+    } catch (error) {
+      if (!(error instanceof OutdatedPredictions) || !isVideoInput(file)) throw error;
+      return { place, outdated: error };
+    }
+  }
 }
 
-/** Such videos refer to no other files, so their jobs differ only in their path and name. */
-function isPlain({ file, isFile }: FinishedVideo): boolean {
-  return FOLDER_VIDEO.test(file) && isFile;
+function submittedAt({ job }: Tracking): string {
+  return job?.request.submitted_at ?? "";
 }
 
-function jobStamp(job: PreparedJob): string | undefined {
-  const paths = localFiles(job).models.map((path) => resolve(path)).flatMap((path) => [
-    path,
-    // Either record may say which training has made the model.
-    ...[".", ".."].map((folder) => join(dirname(path), folder, PROVENANCE_NAME)),
-  ]);
-  const stamps = paths.map(fileStampSync);
-  if (stamps.includes(undefined)) return undefined;
-  const text = JSON.stringify([
-    SOFTWARE_VERSION,
-    resultOptions(job.spec),
-    job.modelJob,
-    paths,
-    stamps,
-  ]);
-  return sha256OfText(text);
+/** Returns the place of predictions that lie where their record says, under a name that a batch gives. */
+function placeOf({ predictions, file }: Tracking): VideoPlace | undefined {
+  const stem = file === predictions ? stemOf(predictions) : undefined;
+  return stem === undefined ? undefined : new VideoPlace(stem);
 }

@@ -37,7 +37,7 @@ import {
   keepingNote,
   measureBatch,
 } from "./batch_size.ts";
-import { replacementNotes } from "./replacement_plan.ts";
+import { replacementNotes } from "../study/tracking/replacement_plan.ts";
 import { prepareReplacement, type SingleReplacement } from "./single_replacement.ts";
 import { resumeSingle, withStoppedFrames } from "./stopped_predictions.ts";
 import type { SubmissionTurn } from "./repeated_command.ts";

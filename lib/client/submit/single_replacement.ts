@@ -1,18 +1,20 @@
 /** Prepares `track --replace` for one video, and recognizes a command that was only repeated. */
 
-import { dirname, resolve } from "node:path";
+import { dirname, parse, resolve } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import type { NoteListener } from "../../base/note.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { wasStopped } from "../../keeper/core/job_summary.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { jobOfRunId } from "../../protocol/job/run.ts";
 import { type JobRequest, packagePlace } from "../../remote/run/job_request.ts";
 import { RequestComparison } from "../../remote/run/request_info.ts";
 import { requireEmpty } from "../../results/safe_move.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
-import { type EarlierTracking, findEarlierTrackings } from "../follow/earlier_trackings.ts";
+import { taskOf } from "../study/core/job_record.ts";
+import type { Tracking } from "../study/core/trackings.ts";
+import { StudyState } from "../study/study_state.ts";
+import { findTrackings } from "../study/tracking/video_trackings.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import type { Submission } from "../../results/submission_record.ts";
 import { lastSingleSubmission } from "./stopped_predictions.ts";
@@ -22,7 +24,7 @@ const replacingSchema = z.object({ replace: z.literal(true) });
 /** The request of a video that is tracked again. */
 export interface SingleReplacement {
   readonly request: JobRequest;
-  readonly trackings?: readonly EarlierTracking[];
+  readonly trackings?: readonly Tracking[];
   /** The job or the finished task that the same command has submitted before. */
   readonly continues?: JobId;
 }
@@ -45,22 +47,21 @@ export async function prepareReplacement(
   connection: RoomConnection,
   { isResumed, tell }: { readonly isResumed: boolean; readonly tell: NoteListener },
 ): Promise<SingleReplacement> {
-  const { store, options: { signal } } = connection;
+  const { store } = connection;
   const video = packagePlace(given);
   const folder = resolve(given.outputFolder);
   const hasOwnFolder = given.layout === undefined;
-  const destination = hasOwnFolder
-    ? { folder }
-    : { folder: resolve(folder, "predictions"), parent: folder };
+  const stem = resolve(folder, hasOwnFolder ? "" : "predictions", parse(video).name);
   // The earlier results stay in the folder until the new ones arrive, so it is not the job's own.
   const request = { ...given, layout: given.layout ?? [{ from: "", to: "" }] };
   // The job's state comes first. A scan before it could miss results that arrive in between.
   const last = await lastSingleSubmission(video, connection, tell);
   const repeated = last && await repeatedTask(last, request, connection);
   if (repeated?.isPending) return { request, continues: repeated.jobId };
-  const found = await findEarlierTrackings([destination], store.predictions, signal);
-  const trackings = found.get(video) ?? [];
-  const own = trackings.find(({ run }) => run && jobOfRunId(run) === repeated?.taskId);
+  await using study = new StudyState(store.predictions, { findsVideos: true });
+  const output = hasOwnFolder ? folder : undefined;
+  const { all: trackings } = await findTrackings(study, video, { stem, output });
+  const own = trackings.find(({ job }) => job && taskOf(job) === repeated?.taskId);
   if (repeated !== undefined && own !== undefined) {
     const { taskId } = repeated;
     if (await store.tasks.results(taskId) !== undefined) return { request, continues: taskId };

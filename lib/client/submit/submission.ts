@@ -14,7 +14,7 @@ import { saveDownloadedFlags } from "../follow/downloaded_flags.ts";
 import { Following, type FollowOptions } from "../follow/following.ts";
 import { awaitHandOver, type JobHandOver, onceStored } from "../tasks/hand_over.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
-import { localJobOf } from "../tasks/study_videos.ts";
+import { localJobOf } from "../study/study_videos.ts";
 import type { BatchResult, FollowResult } from "../view/follow_result.ts";
 import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
 import { planReattachMs, tellKeeping } from "./prepared_plan.ts";

@@ -40,11 +40,11 @@ import { placeFields } from "../local/export_place.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { awaitHandOver, awaitKeeper } from "../tasks/hand_over.ts";
 import { reportWithdrawals } from "../tasks/task_reports.ts";
-import { batchRole, saveStudy } from "../tasks/study_videos.ts";
+import { batchRole, saveStudy } from "../study/study_videos.ts";
 import type { SubmissionHeader, SubmittedTask } from "../../results/submission_record.ts";
 import { signParts, splitJob } from "./job_splitting.ts";
 import { type PreparedPlan, requestOfInput } from "./prepared_plan.ts";
-import { replacementFields } from "./replacement_plan.ts";
+import { replacementFields } from "../study/tracking/replacement_plan.ts";
 import {
   findWorkers,
   requireEligible,

@@ -9,6 +9,8 @@ import type { FrameTimes } from "../study/saved_times.ts";
 const FRAME_COLUMN = "frame_idx";
 /** The first column, and the only one that holds text. */
 const TRACK_COLUMN = "track";
+/** As in the index. */
+const PROBLEM_COLUMN = "problem";
 
 /** The table of one recording. */
 export interface TimedTable {
@@ -21,11 +23,13 @@ export interface TimedTable {
 /**
  * Writes all rows to `path`, after the columns `video` and `time_s`. Tables with other body parts add
  * their columns at the end. Names are escaped here too, because a table may be an earlier release's.
+ *
+ * @param awaited The recordings that are still to come. Each gets one row, which a last column marks.
  */
 export async function writeCombinedTable(
   path: string,
   parts: readonly TimedTable[],
-  signal: AbortSignal,
+  { awaited, signal }: { readonly awaited: readonly string[]; readonly signal: AbortSignal },
 ): Promise<void> {
   const all = new Set<string>();
   for (const { table } of parts) {
@@ -34,11 +38,14 @@ export async function writeCombinedTable(
       break;
     }
   }
-  const columns = [...all];
+  const columns = [...all, ...awaited.length > 0 ? [PROBLEM_COLUMN] : []];
   await pipeline(
     async function* () {
       yield `${["video", "time_s", ...columns].map(nameCell).join(",")}\n`;
       for (const part of parts) yield* linesOf(part, columns, await part.readTimes());
+      for (const name of awaited) {
+        yield `${csvCell(name)},${",".repeat(columns.length)}unfinished\n`;
+      }
     },
     createWriteStream(path),
     { signal },

@@ -4,9 +4,12 @@ import { dirname } from "node:path";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import { count } from "../../text/amount.ts";
-import { predictionsOf } from "../study/core/runs.ts";
-import type { DecidedStudy } from "../study/core/study.ts";
+import { someNames } from "../../text/name_list.ts";
+import { isPoseFile } from "../study/core/file_names.ts";
+import { isForeign, predictionsOf } from "../study/core/runs.ts";
+import type { DecidedStudy, StudyRecording } from "../study/core/study.ts";
 import type { Version } from "../study/core/verdict.ts";
+import { findRecordingModels, type RecordingModel } from "../study/recording_model.ts";
 import { ifPresent, type StudyDisk } from "../study/study_disk.ts";
 import { doubtText } from "../study/study_warnings.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
@@ -18,6 +21,7 @@ const CHOICES_MAX = 5;
 /** A recording with several versions. */
 interface Conflict {
   readonly name: string;
+  readonly recording: StudyRecording | undefined;
   readonly versions: readonly Version[];
 }
 
@@ -69,39 +73,60 @@ export async function conflictLines(
   ];
   const difference = await ifPresent(disk.difference(one, other));
   const where = difference ? framesText(difference) : "";
+  const all = conflicts.flatMap(({ recording, versions }) =>
+    versions.map((file) => ({ recording, file }))
+  );
+  const models = await findRecordingModels(disk, all, study.scan.home);
+  const choiceLines = (paths: readonly string[]) => {
+    const isMeant = (path = "") => paths.some((one) => isWithin(one, path));
+    const meant = [...models].filter(([{ file }]) =>
+      isMeant(file.path) ||
+      file.isExpected && !paths.some(isPoseFile) && isMeant(predictionsOf(file.run))
+    );
+    return [`  ${versionsText(meant)}:`, `    ${command} ${paths.map(useFlag).join(" ")}`];
+  };
   if (conflicts.length === 1) {
     const subject = versions.length === 2 ? "which differ" : "of which the first two differ";
     return [
       `${first?.name} has ${versions.length} versions, ${subject}${where}. Choose one:`,
-      ...versions.map((version) => `  ${command} ${useFlag(version)}`),
+      ...versions.flatMap((version) => choiceLines([version])),
       ...dropping,
     ];
   }
-  const corrected = conflicts.filter(({ versions }) => versions.some((file) => file.isCorrected));
-  const note = corrected.length === 0 ? "" : `, and ${corrected.length} of them corrected`;
   const areOfOneRun = conflicts.some(({ versions: [one, other] }) => one?.run === other?.run);
   const cause = doubtful.length > 0
     ? "have a file that may be a correction or a copy"
     : areOfOneRun
     ? "were corrected in several files"
-    : `were tracked more than once${note}`;
+    : "were tracked more than once";
   return [
     `${count(conflicts.length, "recording")} ${cause}: ` +
     `${recordingNames(conflicts)}. The first differs${where}. Choose the results that count:`,
-    ...choices(conflicts).map((paths) => `  ${command} ${paths.map(useFlag).join(" ")}`),
+    ...choices(conflicts).flatMap(choiceLines),
     ...dropping,
   ];
 }
 
-/** Returns the folders of each tracking, or the files of the first recording if they share a folder. */
+/** Says which of the versions are corrected, and which models have made them. */
+function versionsText(versions: readonly (readonly [{ file: Version }, RecordingModel])[]): string {
+  const edited = versions.filter(([{ file }]) => file.isCorrected).length;
+  const isKnown = versions.every(([{ file }]) => !isForeign(file.run));
+  const models = new Set(versions.map(([, { name }]) => name && `the model ${name}`));
+  const source = `from ${someNames([...models].map((name) => name ?? "other software"))}`;
+  // A file in an unexpected place may be a script's output.
+  const isProofread = versions.every(([{ file }]) => file.isExpected);
+  if (edited === versions.length) return `${isProofread ? "Corrected" : "Changed"}, ${source}`;
+  if (edited > 0) return `${edited} of ${versions.length} corrected, ${source}`;
+  return `${isKnown ? "Not corrected" : "Perhaps corrected"}, ${source}`;
+}
+
+/** Returns the folders of each tracking, and the files of the first recording that no folder singles out. */
 function choices(conflicts: readonly Conflict[]): string[][] {
   const rivalries = conflicts.map((conflict) => {
     const folders = sourcesOf(conflict).map((source) => dirname(source));
     return folders.map((folder, at) => widestFolder(folder, folders.toSpliced(at, 1)));
   });
-  if (rivalries.flat().includes(undefined)) {
-    return (conflicts[0]?.versions ?? []).map(({ path }) => [path]);
-  }
+  const files = conflicts[0]?.versions.filter((_, at) => rivalries[0]?.[at] === undefined) ?? [];
   // The folders of several days that never compete are one choice.
   const groups: string[][] = [];
   for (const folder of new Set(rivalries.flat().filter((one) => one !== undefined).sort())) {
@@ -110,7 +135,7 @@ function choices(conflicts: readonly Conflict[]): string[][] {
     if (group === undefined) groups.push([folder]);
     else group.push(folder);
   }
-  return groups.slice(0, CHOICES_MAX);
+  return [...groups.slice(0, CHOICES_MAX), ...files.map(({ path }) => [path])];
 }
 
 /** Returns the highest folder at or above `folder` that holds none of `others`. */

@@ -36,6 +36,8 @@ export interface ExportContext {
   show(name: string, progress: PhaseProgress | undefined): void;
   /** Returns the quality rules that the settings turn off. */
   ignoredFlags(): Promise<readonly QualityFlagKind[]>;
+  /** Shows which files would be paired with which videos, and returns whether the user agrees. */
+  readonly confirm?: ((pairs: readonly string[]) => Promise<boolean>) | undefined;
   /** Runs a job, and returns the outcome of each file. */
   run(job: TableJob): Promise<readonly TableOutcome[]>;
 }

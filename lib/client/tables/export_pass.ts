@@ -17,14 +17,15 @@ import { readStudy } from "../study/study_scan.ts";
 import { sightingsOf } from "../study/study_upkeep.ts";
 import { unreadableText } from "../study/study_warnings.ts";
 import { FileBusy } from "./busy_file.ts";
-import { updatedLedger, withChoices, withDrops } from "./core/answers.ts";
+import { updatedLedger, withChoices, withConfirmedVideos, withDrops } from "./core/answers.ts";
 import { withCombinedWish } from "./core/combined_plan.ts";
 import { type ExportPlan, planExport } from "./core/export_plan.ts";
+import { proposedPairs } from "./core/open_questions.ts";
 import { isReady, listRows } from "./core/table_rows.ts";
 import { findUntrackedVideos, type UntrackedVideo } from "./core/untracked_videos.ts";
 import { type ExportSummary, summarize, type SummaryContext } from "./export_summary.ts";
 import type { ExportOptions } from "./export_types.ts";
-import { refusedChoiceText } from "./question_text.ts";
+import { pairLines, refusedChoiceText } from "./question_text.ts";
 import { StudyFiles } from "./study_files.ts";
 import { readSubmittedVideos } from "./submitted_videos.ts";
 import { TableDrafts } from "./table_drafts.ts";
@@ -54,6 +55,7 @@ export class ExportPasses implements AsyncDisposable {
   /** They stay open, so that all passes share one reader. */
   readonly #disks = new AsyncDisposableStack();
   #rounds = 0;
+  #mayAsk = true;
 
   constructor(home: string, options: ExportOptions, context: SummaryContext) {
     this.#home = home;
@@ -99,7 +101,7 @@ export class ExportPasses implements AsyncDisposable {
     if (saved.state === "absent" && !hasResults(found, untracked)) throw noRecordings(found);
     const study = await this.#withOptions(found, untracked, disk);
     const files = new StudyFiles(home, saved.state === "present" ? saved.value : undefined, disk);
-    if (this.#options.use?.length || this.#options.drop?.length) await files.save(study.ledger);
+    if (study.recordings !== found.recordings) await files.save(study.ledger);
     // The ledger has the answers now, and their names may pass to other recordings.
     this.#options = { ...this.#options, use: [], drop: [] };
 
@@ -142,6 +144,7 @@ export class ExportPasses implements AsyncDisposable {
       if (choices.overruled.length > 0) this.warnings.add(overruledText(choices.overruled));
       study = choices.study;
     }
+    if (this.#mayAsk) study = await this.#withConfirmedPairs(study);
     const combined = await disk.sha256(join(home, COMBINED_NAME));
     const ledger = withCombinedWish(updatedLedger(study), combined, isAsked);
     const wanted = new Set(formats?.length ? formats : ledger.formats);
@@ -149,6 +152,17 @@ export class ExportPasses implements AsyncDisposable {
     ledger.formats = EXPORT_FORMATS.filter((format) => wanted.has(format));
     ledger.animals = maxTracks ?? ledger.animals;
     return { ...study, ledger };
+  }
+
+  /** Asks once. Without an answer, the report lists the pairs and the command that confirms them. */
+  async #withConfirmedPairs(study: DecidedStudy): Promise<DecidedStudy> {
+    const { confirm, show } = this.#context;
+    const pairs = proposedPairs(study);
+    this.#mayAsk = false;
+    if (confirm === undefined || pairs.length === 0) return study;
+    show(STUDY_ROW, undefined);
+    if (!await confirm(pairLines(pairs))) return study;
+    return withConfirmedVideos(study, pairs.map(({ outlier }) => outlier));
   }
 }
 
@@ -174,7 +188,7 @@ function hasResults(
   untracked: readonly UntrackedVideo[],
 ): boolean {
   return recordings.length + untracked.length > 0 ||
-    outliers.some(({ reason, run }) => reason === "unlinked" && run.results.length > 0);
+    outliers.some(({ reason }) => reason === "unlinked");
 }
 
 function noRecordings({ scan, faults: [fault] }: DecidedStudy): UsageError {
@@ -187,7 +201,7 @@ function noRecordings({ scan, faults: [fault] }: DecidedStudy): UsageError {
     );
   }
   return badInput(
-    `${folder} has no results of \`sleap-rtc track\`. Name the folder of a study. ` +
-      "To export other .slp files, run `sleap-rtc track FILES --export csv`.",
+    `${folder} has no results that cover one whole video each. Name the folder of a study. ` +
+      "To export labels, or a file with several videos, run `sleap-rtc track FILES --export csv`.",
   );
 }

@@ -13,22 +13,22 @@ import type { DecidedStudy } from "../study/core/study.ts";
 import { judgeExports, judgeTables } from "../study/saved_exports.ts";
 import { StudyDisk } from "../study/study_disk.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
-import { planCombined } from "./core/combined_plan.ts";
+import { type CombinedStep, planCombined } from "./core/combined_plan.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
 import { accountForFiles } from "./core/file_accounts.ts";
 import { hasOpenQuestions, openQuestions } from "./core/open_questions.ts";
-import type { ReadyRow, RecordingRow } from "./core/table_rows.ts";
+import { type ReadyRow, recordingNames, type RecordingRow } from "./core/table_rows.ts";
 import type { ExportContext, ExportReport } from "./export_contract.ts";
 import { changeWarnings, coverageWarnings } from "./export_warnings.ts";
 import { problemLines } from "./problem_text.ts";
 import { renewFacts } from "./recording_facts.ts";
-import { findRecordingModels } from "./recording_model.ts";
+import { findRecordingModels } from "../study/recording_model.ts";
 import type { StudyFiles } from "./study_files.ts";
 import type { TableChanges } from "./table_folder.ts";
 import { indexCsv, indexRow } from "./table_index.ts";
 import { removeOldWork } from "./work_folder.ts";
 
-export type SummaryContext = Required<Omit<ExportContext, "run">>;
+export type SummaryContext = Omit<ExportContext, "run"> & Required<Pick<ExportContext, "store">>;
 
 /** A plan that has been carried out, and the snapshot that it was made from. */
 export interface AppliedPlan {
@@ -46,7 +46,10 @@ export interface ExportSummary {
   readonly toMeasure: readonly ReadyRow[];
 }
 
-const COMBINED_NOTE = `${COMBINED_NAME} was not renewed, and shows the study as it was before.`;
+const COMBINED_NOTES: Partial<Record<CombinedStep["type"], string>> = {
+  leave: `${COMBINED_NAME} was not renewed, and shows the study as it was before.`,
+  postpone: `${COMBINED_NAME} will be written once nothing stops the export.`,
+};
 
 /** @param changes Those of all passes so far. */
 export async function summarize(
@@ -64,9 +67,13 @@ export async function summarize(
   const rows = [...models].map(([row, { name: model }]) => indexRow(row, { home, ledger, model }));
   const hasIndex = await files.saveIndex(indexCsv(rows, ledger.formats, home), ledger);
   const questions = openQuestions(study, plan.rows);
-  const isComplete = !hasOpenQuestions(questions) && plan.rows.every(({ problem }) => !problem);
+  const awaited = plan.rows.filter(({ problem, last }) => problem?.type === "unfinished" && !last);
+  const arrived = plan.rows.filter(({ problem }) => !problem);
+  const isSettled = !hasOpenQuestions(questions) &&
+    arrived.length + awaited.length === plan.rows.length;
   const step = planCombined(ledger, await disk.sha256(join(home, COMBINED_NAME)), {
-    names: isComplete ? plan.rows.map(({ name }) => name) : undefined,
+    names: isSettled ? arrived.map(({ name }) => name) : undefined,
+    awaited: awaited.map(({ name }) => name),
     digestOf: sha256OfText,
   });
   const isBlocked = step.type === "write" &&
@@ -83,10 +90,14 @@ export async function summarize(
   const renewed = rows.filter(({ tables }) =>
     Object.values(tables).some((one) => changes.written.has(one))
   );
+  const isRenewed = combined === "write" || combined === "current";
+  const note = isRenewed && awaited.length > 0
+    ? `${COMBINED_NAME} still lacks the poses of ${recordingNames(awaited)}.`
+    : COMBINED_NOTES[combined];
   const report: ExportReport = {
     folder: join(home, TABLES_FOLDER),
     index: join(home, INDEX_NAME),
-    combined: combined === "write" || combined === "current" ? join(home, COMBINED_NAME) : null,
+    combined: isRenewed ? join(home, COMBINED_NAME) : null,
     hasCombined: combined === "write",
     recordings: rows,
     written: [...changes.written],
@@ -94,7 +105,7 @@ export async function summarize(
     warnings: [
       ...hasChanged ? changeWarnings(models, renewed, [...changes.retired]) : [],
       ...coverageWarnings(plan, rows, { study, files: accounts }),
-      ...combined === "leave" ? [COMBINED_NOTE] : [],
+      ...note ? [note] : [],
       ...upkeepWarnings,
     ],
     files: accounts,

@@ -54,7 +54,7 @@ export interface ExportedRecording {
   readonly file: string;
   /** Whether that file differs from the predictions. */
   readonly corrected: boolean;
-  /** The model's published name, folders or training job. Null if existing poses were tracked. */
+  /** The model's name, as `models` lists it, or its training job. Null if no job has predicted it. */
   readonly model: string | null;
   /** The task that has tracked it, if that was recorded. */
   readonly job: string | null;

@@ -12,7 +12,7 @@ import type { ExportPlan } from "./core/export_plan.ts";
 import type { StudyFile } from "./core/file_accounts.ts";
 import { asksForPart } from "./core/frame_coverage.ts";
 import { recordingNames, type RecordingRow } from "./core/table_rows.ts";
-import { predictionOf, type RecordingModel } from "./recording_model.ts";
+import { predictionOf, type RecordingModel } from "../study/recording_model.ts";
 import type { IndexRow } from "./table_index.ts";
 
 const EXPORT_SINGLY = "Export those with `sleap-rtc track FILES --export csv`.";

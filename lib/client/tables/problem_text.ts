@@ -65,8 +65,8 @@ async function recordingLines(
     all.flatMap(({ problem }) => problem?.type === "edited" ? problem.path : []),
   );
   const textOf = ({ problem }: RecordingRow) => problem && problemText(problem, study, edited);
-  const conflicts = all.flatMap(({ name, problem }) =>
-    problem?.type === "conflict" ? { name, versions: problem.versions } : []
+  const conflicts = all.flatMap(({ name, recording, problem }) =>
+    problem?.type === "conflict" ? { name, recording, versions: problem.versions } : []
   );
   const paragraphs: { size: number; lines: () => Promise<string[]> | string[] }[] = [
     ...groupConflicts(conflicts).map((some) => ({

@@ -1,6 +1,7 @@
 /** Words the questions about files that belong to no single recording, and the refusals of an answer. */
 
 import { dirname } from "node:path";
+import { commonFolder } from "../../os/platform/paths.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
@@ -14,7 +15,7 @@ import { dropCommand, widestDroppable } from "./drop_advice.ts";
 
 /** Unreadable paths that are listed. `--verbose` has all. */
 const LISTED_MAX = 5;
-const RELINK = "Open it in SLEAP, select its video, and save it.";
+const RELINK = "Put its video back, or open it in SLEAP, select the video, and save.";
 
 export function refusedChoiceText(choice: Exclude<RefusedChoice, { type: "unreadable" }>): string {
   const path = shownPath(choice.path);
@@ -57,18 +58,38 @@ export function strayLines(strays: readonly Stray[], study: DecidedStudy): strin
     ];
   }
   if (!mayConfirm) {
-    const lack = `${subject} names a video that is not here, ${shownPath(video.path)}.`;
+    const lack = file.misfitVideo
+      ? `${subject} does not fit the length of ${shownPath(file.misfitVideo)}.`
+      : `${subject} names a video that is not here, ${shownPath(video.path)}.`;
     return [`${fact} ${lack} ${RELINK} Or leave ${it} out:`, drop];
   }
-  const command = exportCommand(study.scan.home);
-  const folders = new Set(paths.map((path) => dirname(path)));
+  const answers = strays.length === 1 ? paths : foldersToUse(paths, study);
   return [
-    `${fact} ${subject} names the video ${shownPath(video.path)}, but no record shows that its ` +
-    `poses come from that. If they do, export it. Otherwise leave ${it} out:`,
-    `  ${command} ${useFlag(file.path)}`,
-    ...strays.length > 1 ? [`  ${command} ${[...folders].map(useFlag).join(" ")}`] : [],
+    ...pairLines(strays),
+    `If that is right, take ${it} over. Otherwise leave ${it} out:`,
+    `  ${exportCommand(study.scan.home)} ${answers.map(useFlag).join(" ")}`,
     drop,
   ];
+}
+
+/** Lists every pair, because the user confirms them all at once. */
+export function pairLines(strays: readonly Stray[]): string[] {
+  return [
+    `No record shows which video the poses in ${count(strays.length, "file")} come from. ` +
+    "The export would pair:",
+    ...strays.map(({ file, outlier: { video: { place, path } } }) =>
+      `  ${shownPath(file.path)} with ${shownPath(place ?? path)}${
+        place ? "" : ", which is not here"
+      }`
+    ),
+  ];
+}
+
+/** A folder also chooses among the versions in it, so it is wide only while the study has none. */
+function foldersToUse(files: readonly string[], { recordings }: DecidedStudy): string[] {
+  const folders = [...new Set(files.map((path) => dirname(path)))];
+  const common = recordings.length === 0 ? commonFolder(folders) : undefined;
+  return common === undefined ? folders : [common];
 }
 
 export function missingCopyLines(missing: readonly Missing[], study: DecidedStudy): string[] {

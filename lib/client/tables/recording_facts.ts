@@ -17,7 +17,7 @@ import { TABLES_WORK } from "../study/core/file_names.ts";
 import { inputOf, type StudyJob } from "../study/core/job_record.ts";
 import type { RecordingFacts, StudyEntry } from "../study/core/ledger.ts";
 import { counts, recordingViewOf } from "../study/core/recording_state.ts";
-import { type PoseRun, predictionsOf } from "../study/core/runs.ts";
+import { isForeign, type PoseRun, predictionsOf } from "../study/core/runs.ts";
 import { recordedPath } from "../study/local_paths.ts";
 import { judgeExports } from "../study/saved_exports.ts";
 import { ifPresent, type StudyDisk } from "../study/study_disk.ts";
@@ -25,7 +25,7 @@ import type { ExportPlan } from "./core/export_plan.ts";
 import { frameCoverage } from "./core/frame_coverage.ts";
 import { isReady, type ReadyRow } from "./core/table_rows.ts";
 import type { ExportContext } from "./export_contract.ts";
-import { predictionOf } from "./recording_model.ts";
+import { predictionOf } from "../study/recording_model.ts";
 import { workPlaceOf } from "./work_folder.ts";
 
 interface FactContext extends Pick<ExportContext, "signal" | "ignoredFlags"> {
@@ -116,7 +116,7 @@ async function sourcesOf(
     const job = await ifPresent(disk.provenance(path));
     if (!counts(view, inputOf(job)?.sha256 ?? "")) continue;
     // An uncorrected file has the measurements of its tracking, which has also seen the video.
-    const measured = file.isCorrected ? resultOf(job, path, isQualityFile) : original;
+    const measured = !file.isCorrected && original || resultOf(job, path, isQualityFile);
     return { measured, warnings: resultOf(job, path, isWarningsFile) };
   }
   if (file.isCorrected) {
@@ -198,7 +198,9 @@ async function assessFlags(
     const tracked = await readQualityRecord(asResult(measurementsOf(run)));
     const own = facts.measured === null ? undefined : resolve(home, facts.measured);
     // An uncorrected file has the measurements of its tracking, wherever that is now.
-    const record = file.isCorrected ? await readQualityRecord(asResult(own)) : tracked;
+    const record = file.isCorrected || isForeign(run)
+      ? await readQualityRecord(asResult(own))
+      : tracked;
     const [first] = "videos" in tracked ? tracked.videos : [];
     const videos = ("videos" in record ? record.videos : []).map((measures) => ({
       ...measures,

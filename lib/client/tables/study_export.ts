@@ -181,7 +181,7 @@ export function requireTables(report: ExportReport, isExplained = false): StudyE
   }
   const kinds = recordings.flatMap(({ problem }) => problem ?? []);
   const summary = kinds.length === 0
-    ? "The tables may not all be current."
+    ? recordings.length === 0 ? "No table was written." : "The tables may not all be current."
     : `${kinds.length} of ${count(recordings.length, "recording")} ${
       kinds.length === 1 ? "has" : "have"
     } no current table.`;

@@ -69,7 +69,7 @@ export class StudyFiles {
 
   /** Returns false if a file of the user's has the name. Changes `ledger`. */
   async writeCombined(
-    { parts, basis, unrecorded }: Extract<CombinedStep, { type: "write" }>,
+    { parts, awaited, basis, unrecorded }: Extract<CombinedStep, { type: "write" }>,
     ledger: StudyLedger,
     signal: AbortSignal,
   ): Promise<boolean> {
@@ -81,7 +81,7 @@ export class StudyFiles {
       readTimes: async () => clock && await frameTimesOf(clock, this.#home),
     }));
     return await withStagingFile(path, async (staged) => {
-      await writeCombinedTable(staged, tables, signal);
+      await writeCombinedTable(staged, tables, { awaited, signal });
       const { sha256, bytes } = await digestFile(staged);
       if (unrecorded !== undefined && unrecorded !== sha256) return false;
       await flushTree(staged);

@@ -7,7 +7,7 @@ import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
 import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { isPoseFile, tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
-import type { RecordedInput, StudyJob } from "../study/core/job_record.ts";
+import { isTrackerOnly, type StudyJob } from "../study/core/job_record.ts";
 import { currentOf, recordingViewOf } from "../study/core/recording_state.ts";
 import { predictionsOf } from "../study/core/runs.ts";
 import { judgeTables } from "../study/saved_exports.ts";
@@ -17,8 +17,8 @@ import { readStudy } from "../study/study_scan.ts";
 import { unreadableText } from "../study/study_warnings.ts";
 import { locate } from "../study/video_search.ts";
 import { exportCommand } from "../view/export_command.ts";
-import { optionWords } from "./core/track_words.ts";
-import { findRecordingModels, predictionOf } from "./recording_model.ts";
+import { optionWords } from "../study/core/track_words.ts";
+import { findRecordingModels, modelFolders, predictionOf } from "../study/recording_model.ts";
 
 /** How a table was made. All paths are absolute. */
 export interface TableOrigin {
@@ -95,15 +95,19 @@ export async function tableOrigin(path: string, known: KnownPredictions): Promis
 }
 
 async function stepOf(
-  { job_id, request, worker }: StudyJob,
+  job: StudyJob,
   { folder, video }: { readonly folder: string; readonly video: string | undefined },
   disk: StudyDisk,
 ): Promise<OriginStep> {
+  const { job_id, request, worker } = job;
   const version = worker?.["sleap_nn_version"];
-  const find = (file: RecordedInput) => locate(disk, file, folder);
   const [given] = request.inputs.files;
-  const input = given && (isPoseFile(given.path) ? await find(given) : video);
-  const models = await modelsOf(request, find);
+  const input = given && (isPoseFile(given.path) ? await locate(disk, given, folder) : video);
+  // A publication or a job stands in for files that have gone.
+  const name = request.model_name ?? request.model_job;
+  const models = isTrackerOnly(job)
+    ? []
+    : await modelFolders(disk, request, folder) ?? (name ? [name] : undefined);
   const { words: options, others } = optionWords(request.options);
   const sleap_nn_version = typeof version === "string" ? version : null;
   const [obstacle = null] = [
@@ -126,19 +130,4 @@ async function stepOf(
     command: obstacle === null ? command : null,
     obstacle,
   };
-}
-
-/** Returns the values of `--model`. A job or a publication stands in for files that have gone. */
-async function modelsOf(
-  { models: { files }, model_name, model_job }: StudyJob["request"],
-  find: (file: RecordedInput) => Promise<string | undefined>,
-): Promise<string[] | undefined> {
-  const folders = new Set<string | undefined>();
-  for (const file of files) {
-    const place = await find(file);
-    folders.add(place && dirname(place));
-  }
-  const name = model_name ?? model_job;
-  if (folders.has(undefined) || folders.size === 0 && name) return name ? [name] : undefined;
-  return [...folders].filter((folder) => folder !== undefined);
 }

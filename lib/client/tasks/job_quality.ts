@@ -33,7 +33,7 @@ import { batchVideos, submittedVideos, type VideoEntry } from "./batch_videos.ts
 import { findTasks } from "./job_tasks.ts";
 import { isBatch } from "./task_traits.ts";
 import { RunPeek } from "./run_peek.ts";
-import { studyVideos } from "./study_videos.ts";
+import { studyVideos } from "../study/study_videos.ts";
 
 interface QualityOptions {
   /** The folder to which the results were downloaded, if that is not their default place. */

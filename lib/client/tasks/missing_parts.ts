@@ -3,7 +3,7 @@
 import { errorMessage } from "../../base/error_message.ts";
 import { someNames } from "../../text/name_list.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
-import { EarlierPredictions } from "../local/earlier_predictions.ts";
+import { EarlierPredictions } from "../study/tracking/earlier_predictions.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 
 /**

@@ -7,7 +7,7 @@
  * 2. It is asked while the folder of the video's results is locked, and the lock is held until the
  *    batch has ended. A second watch waits, and then finds the predictions or the task.
  * 3. Every batch has the model that the watch began with. If it changes or is gone, the watch ends.
- * 4. Every call that a scan or a decision makes to a share is asynchronous, and has a deadline.
+ * 4. Every call that a scan makes to a share has a deadline, and so has a decision's first to a folder.
  * 5. A submitted video is looked after until its results are saved, even if the video is moved away
  *    or the watch is restarted. The journal lists those videos, and not the folder.
  */
@@ -39,7 +39,6 @@ import type { BatchQuality, FollowResult } from "../view/follow_result.ts";
 import { type BatchVideoView, isProgress, type ObservedEvent } from "../view/job_event.ts";
 import { VideoArrivals } from "./core/video_arrivals.ts";
 import { FolderScanner } from "./folder_scanner.ts";
-import { SavedRecordings } from "./saved_recordings.ts";
 import { unsavedVideos } from "./unsaved_jobs.ts";
 import { type ModelLoss, VideoHistory } from "./video_history.ts";
 import { LostModel, nextBatchPlan, SHARE_MS, type WatchPlan } from "./watch_plan.ts";
@@ -86,7 +85,6 @@ export class FolderWatch {
   readonly #batches = new Map<Promise<void>, readonly PlacedVideo[]>();
   readonly #locks = new Map<string, Disposable>();
   readonly #scanners: readonly FolderScanner[];
-  readonly #saved = new SavedRecordings();
   /** Submitted videos whose results may be unsaved (invariant 5). */
   readonly #unsaved = new Set<string>();
   /** The folders that earlier commands have saved to. One that vanishes may be on a share that is away. */
@@ -173,8 +171,8 @@ export class FolderWatch {
       files.push(file);
     }
     if (files.length === 0) return;
-    const history = await VideoHistory.read(this.#room, {
-      saved: this.#saved,
+    await using history = await VideoHistory.read(this.#room, {
+      output: this.#plan.description.output,
       stemOf: (file) => this.#stemOf(file),
       isWatched: (file) => this.#plan.files.some((folder) => isWithin(resolve(folder), file)),
       hasReportedFailure: (file) => this.#reportedFailures.has(file),

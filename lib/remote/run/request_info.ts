@@ -118,11 +118,31 @@ export interface RequestDifference {
   readonly words: string;
 }
 
-/** Compares jobs with recorded ones. It reads a file that several jobs share completely only once. */
+/** A file as a record has it. Earlier releases have recorded less of a model's. */
+type RecordedFile = Pick<FileGroup["files"][number], "path" | "sha256"> & {
+  readonly fingerprint?: string;
+  readonly modified?: string | null;
+};
+type RecordedGroup = Pick<FileGroup, "more"> & { readonly files: readonly RecordedFile[] };
+
+/** The models and options of a recorded job. */
+export interface RecordedMethod {
+  readonly models: RecordedGroup;
+  readonly model_job?: string | undefined;
+  readonly model_name?: string | undefined;
+  readonly options: Readonly<Record<string, unknown>>;
+}
+
+/** Compares jobs with recorded ones. */
 export class RequestComparison {
-  readonly #digests = new Map<string, string>();
+  readonly #digest: (path: string) => Promise<string>;
   /** All jobs of a batch have the same models. */
   #models: { readonly version: string; readonly files: FileGroup } | undefined;
+
+  /** @param digest Lets a caller that compares many jobs remember the digests of their files. */
+  constructor(digest = async (path: string): Promise<string> => (await digestFile(path)).sha256) {
+    this.#digest = digest;
+  }
 
   /** Returns `undefined` if `job` asks for the recorded results. Inputs are compared first. */
   async difference(
@@ -130,47 +150,51 @@ export class RequestComparison {
     job: OriginalJob,
   ): Promise<RequestDifference | undefined> {
     const files = localFiles(job);
-    for (
-      const [group, words] of [
-        ["inputs", "from a different input"],
-        ["videos", "from a different video"],
-        ["models", "with a different model"],
-      ] as const
-    ) {
-      if (group === "models" && (recorded.model_job ?? job.modelJob) !== undefined) {
-        if (recorded.model_job === job.modelJob) continue;
-        // The files of a model that was never on this computer are not recorded.
-        if (recorded.models.files.length === 0) {
-          if (await areResultsOf(recorded.model_job, files.models)) continue;
-          const { model_job: training } = recorded;
-          return {
-            part: group,
-            words: training ? `with the model of ${training}` : "without a model",
-          };
-        }
-      }
-      // Earlier releases could record the digest of one model with the date of its replacement.
-      const trustsDates = group !== "models";
-      if (trustsDates && areUntouched(files[group], recorded[group], recorded.submitted_at)) {
-        continue;
-      }
-      const current = await (group === "models"
-        ? this.#describeModels(files.models, job)
-        : describeFiles(files[group], job));
-      const changed = await this.#changedFile(recorded[group], current, {
-        paths: files[group],
-        trustsDates,
+    for (const [part, noun] of [["inputs", "input"], ["videos", "video"]] as const) {
+      const paths = files[part];
+      if (areUntouched(paths, recorded[part], recorded.submitted_at)) continue;
+      const current = await describeFiles(paths, job);
+      const changed = await this.#changedFile(recorded[part], current, {
+        paths,
+        trustsDates: true,
       });
-      if (changed !== undefined) {
-        return { part: group, words: `${words} (${changed})` };
-      }
+      if (changed !== undefined) return { part, words: `from a different ${noun} (${changed})` };
     }
+    return await this.methodDifference(recorded, job);
+  }
+
+  /** Compares only the models and the options. */
+  async methodDifference(
+    recorded: RecordedMethod,
+    job: OriginalJob,
+  ): Promise<RequestDifference | undefined> {
+    const words = await this.#modelDifference(recorded, job);
+    if (words !== undefined) return { part: "models", words };
     const options = optionsOf(job.spec);
     const changed = Object.keys({ ...recorded.options, ...options }).filter((name) =>
       !NEUTRAL_OPTIONS.includes(name) && !isDeepStrictEqual(recorded.options[name], options[name])
     );
     if (changed.length === 0) return undefined;
     return { part: "options", words: `with different options (${changed.join(", ")})` };
+  }
+
+  async #modelDifference(
+    { models, model_job: training }: RecordedMethod,
+    job: OriginalJob,
+  ): Promise<string | undefined> {
+    const paths = localFiles(job).models;
+    if ((training ?? job.modelJob) !== undefined) {
+      if (training === job.modelJob) return undefined;
+      // The files of a model that was never on this computer are not recorded.
+      if (models.files.length === 0) {
+        if (await areResultsOf(training, paths)) return undefined;
+        return training ? `with the model of ${training}` : "without a model";
+      }
+    }
+    const current = await this.#describeModels(paths, job);
+    // Earlier releases could record the digest of one model with the date of its replacement.
+    const changed = await this.#changedFile(models, current, { paths, trustsDates: false });
+    return changed && `with a different model (${changed})`;
   }
 
   async #describeModels(paths: readonly string[], job: OriginalJob): Promise<FileGroup> {
@@ -184,14 +208,14 @@ export class RequestComparison {
   }
 
   async #changedFile(
-    recorded: FileGroup,
+    recorded: RecordedGroup,
     current: FileGroup,
     { paths, trustsDates }: { readonly paths: readonly string[]; readonly trustsDates: boolean },
   ): Promise<string | undefined> {
     for (const [index, then] of recorded.files.entries()) {
       const now = current.files[index];
       const name = now?.path === then.path ? `an earlier version of ${then.path}` : then.path;
-      if (now?.fingerprint !== then.fingerprint) return name;
+      if (now === undefined || now.fingerprint !== then.fingerprint) return name;
       // Samples can miss a small edit, so a file that was moved or written to is read completely.
       const isUntouched = trustsDates && now.path === then.path && now.modified === then.modified;
       if (isUntouched || then.sha256 === null) continue;
@@ -200,13 +224,6 @@ export class RequestComparison {
     const added = current.files[recorded.files.length];
     if (added !== undefined) return `without ${added.path}`;
     return isDeepStrictEqual(recorded.more, current.more) ? undefined : "other images";
-  }
-
-  async #digest(path: string): Promise<string> {
-    const stamp = fileStampSync(path);
-    const digest = this.#digests.get(`${path} ${stamp}`) ?? (await digestFile(path)).sha256;
-    if (stamp !== undefined) this.#digests.set(`${path} ${stamp}`, digest);
-    return digest;
   }
 }
 

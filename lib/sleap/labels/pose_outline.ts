@@ -21,16 +21,17 @@ export async function readOutline(path: string): Promise<PoseOutline> {
     const backend = videoEntries(file, path)[0]?.backend;
     const [frames] = [backend?.["shape"]].flat();
     const videoFrames = z.int().positive().safeParse(frames).data ?? null;
+    const table = LabelTable.open(file, "frames", Infinity);
     const hasLabels = Boolean(LabelTable.open(file, "points", Infinity)?.rows);
     return {
       bodyParts: [...new Set(skeletonsOf(file)?.flat())],
       fps: z.number().positive().safeParse(backend?.["fps"]).data ?? null,
       videoFrames,
       ...originOf(storedProvenance(file)),
-      hasFrames: Boolean(LabelTable.open(file, "frames", Infinity)?.rows),
+      frames: table?.rows ?? 0,
       hasPredictions: Boolean(LabelTable.open(file, "pred_points", Infinity)?.rows),
       hasLabels,
-      isSparse: hasLabels && isSparse(LabelTable.open(file, "frames", Infinity), videoFrames),
+      isSparse: hasLabels && isSparse(table, videoFrames),
     };
   });
 }

@@ -6,7 +6,7 @@ import { renewQualityTable } from "../../../lib/client/follow/renewed_table.ts";
 import { ExportPlace } from "../../../lib/client/local/export_place.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { StudyState } from "../../../lib/client/study/study_state.ts";
-import { hasCurrentExports } from "../../../lib/client/submit/current_exports.ts";
+import { hasCurrentExports } from "../../../lib/client/study/current_exports.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
 import { filesToExport, requireExportOptions } from "../../../lib/planning/export_files.ts";
 import { parseDescription } from "../../../lib/planning/job_description.ts";

@@ -749,6 +749,7 @@ test("a training is planned and recorded with the folders that --resume names", 
     trainingModels: () => fail(),
     chooseModels: () => fail(),
     chooseResumed: (names) => chooseResumed(names, project),
+    withUsualMethod: () => Promise.resolve(undefined),
   };
   const file = join(project.folder, "flies.slp");
   for (const copied of ["flies.slp", "flies.mp4"]) {

@@ -45,7 +45,10 @@ Deno.test("a review has the doubtful frames as predictions, which cannot be trai
     const { file, frames } = await review(join(folder, "new/r.slp"), 3, row(predictionsIn(folder)));
     deepEqual(frames.map(({ frame }) => frame % 10), [0, 0, 0]);
     const { animals, tracks } = await countPredictions(file);
-    deepEqual([animals, tracks, readdirSync(join(folder, "new"))], [9, 0, ["r.slp"]]);
+    deepEqual([animals, tracks, readdirSync(join(folder, "new")).toSorted()], [9, 0, [
+      "home",
+      "r.slp",
+    ]]);
     await rejects(
       inspectPackage(file, { frames: "anywhere" }),
       /3 predicted frames but no labelled/,
@@ -90,6 +93,7 @@ Deno.test("a review names what it leaves out, and never replaces a file", () =>
     match(warnings.join("\n"), /1 video without predictions.*\n.*damaged\.slp is not a SLEAP/);
     deepEqual(readdirSync(folder).toSorted(), [
       "damaged.slp",
+      "home",
       "other.slp",
       "predictions.slp",
       "r.slp",

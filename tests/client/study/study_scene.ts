@@ -23,7 +23,7 @@ import {
   hasCurrentExports,
   partialStudyWarnings,
   supersededFiles,
-} from "../../../lib/client/submit/current_exports.ts";
+} from "../../../lib/client/study/current_exports.ts";
 import type { ExportReport } from "../../../lib/client/tables/export_contract.ts";
 import { exportStudy } from "../../../lib/client/tables/study_export.ts";
 import type { JobId } from "../../../lib/base/id.ts";
@@ -72,6 +72,8 @@ export interface Poses {
   readonly refinement?: string | undefined;
   /** Whether its frames have no animal. */
   readonly isEmpty?: boolean | undefined;
+  /** The length that the file records for its video. */
+  readonly videoFrames?: number | undefined;
 }
 
 export function write(path: string, content: string | Uint8Array): string {
@@ -156,7 +158,8 @@ export function savePoses(path: string, poses: Poses): string {
     }),
     animals * parts.length,
   );
-  texts("videos_json", [{ backend: { filename, fps: 30 } }]);
+  const shape = poses.videoFrames && [poses.videoFrames, 16, 16, 1];
+  texts("videos_json", [{ backend: { filename, fps: 30, shape } }]);
   texts("tracks_json", [[0, `${video} female`], [0, `${video} male`]]);
   const metadata = file.create_group("metadata");
   metadata.create_attribute("format_id", 1.2, [], "<d");
@@ -283,6 +286,8 @@ export class Laptop {
   hasRoom = true;
   /** Whether its export jobs skip every format, as after a stop or without animals. */
   skipsExports = false;
+  /** Its owner's answer to a list of pairs. Absent for a script. */
+  confirm: ((pairs: readonly string[]) => Promise<boolean>) | undefined;
   /** What its exports have said while they ran. */
   readonly notes: string[] = [];
   readonly #home: string;
@@ -415,6 +420,7 @@ export class Laptop {
       store: this.store,
       signal: new AbortController().signal,
       tell: (note) => void this.notes.push(note),
+      confirm: this.confirm,
       ignoredFlags: () => Promise.resolve([]),
       run: async ({ files, subfolders, output, formats, ...job }) => {
         if (!this.hasRoom) throw new Error("Not in a room");

@@ -73,9 +73,8 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
   },
   async "a new copy starts from the corrections"({ laptop, at, summary, review }) {
     edit(at(TRACKED), [1]);
-    match((await review()).warnings.join(), /move .*proofread.cage1\.predictions\.slp away/);
-    rmSync(at(COPY));
     await review();
+    deepEqual(posesIn(at("proofread/.replaced/cage1.predictions.earlier.slp")).edits, []);
     deepEqual(posesIn(edit(at(COPY), [2])).edits, [1, 2]);
     deepEqual(await summary(), ["conflict", TRACKED, COPY]);
     await laptop.tables(at("tracked"), { use: [at("proofread")] });

@@ -26,10 +26,8 @@ async function outputOf(world: StudyWorld, command: string): Promise<string[]> {
     : report;
   const said = [...warnings.map((line) => `Warning: ${line}`), ...problems]
     .map((line) =>
-      line.replaceAll("\\", "/").replaceAll(`${root}/`, "").replaceAll(`${disks}/`, "").replace(
-        /export \S*study'? /,
-        "export ",
-      )
+      line.replaceAll("\\", "/").replaceAll(`${root}/`, "").replaceAll(`${disks}/`, "")
+        .replace(/export \S*study'? /, "export ").replace(/--use \S*study'?$/, "--use .")
     );
   const tables = world.files(".csv").filter((path) =>
     /(^|\/)tables(-old)?\//.test(world.nameOf(path))

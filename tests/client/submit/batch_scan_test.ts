@@ -7,6 +7,7 @@ import { basename, join } from "node:path";
 import { RoomConnection } from "../../../lib/client/connection/job_context.ts";
 import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts";
 import { describeJob } from "../../../lib/api/public_options.ts";
+import { withUsualMethod } from "../../../lib/client/study/tracking/usual_method.ts";
 import { lockBatch } from "../../../lib/client/submit/batch_lock.ts";
 import { scanBatch } from "../../../lib/client/submit/batch_scan.ts";
 import { prepareReplacement } from "../../../lib/client/submit/single_replacement.ts";
@@ -29,6 +30,7 @@ import { posesOf, writeTables } from "../../sleap/labels/label_tables.ts";
 import { until, withFolder } from "../../support/condition.ts";
 import { agedFiles, filesRead, spyOn } from "../../support/file_reads.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
+import { exchange, Laptop, savePoses, videoNamed, write } from "../study/study_scene.ts";
 
 const JOB = jobIdSchema.parse("job-abcdefghijkl");
 
@@ -48,6 +50,7 @@ async function studyIn(folder: string, signaling: SignalingLab) {
     trainingModels: () => fail(),
     chooseModels: () => fail(),
     chooseResumed: () => fail(),
+    withUsualMethod: () => fail(),
     tell: (note: string) => void notes.push(note),
   };
   const planOf = async (flags = {}) => {
@@ -83,17 +86,20 @@ async function studyIn(folder: string, signaling: SignalingLab) {
       `${path}.provenance.json`,
       JSON.stringify({
         format: 1,
-        job_id: JOB,
+        job_id: name === "b" ? JOB : "job-mnopqrstuvwx",
         worker: { id: "gpu" },
         request: await describeRequest(request, await describeInputs(request)),
         results: [{ path: basename(path), ...await digestFile(path) }],
       }),
     );
   }
+  /** The names of the results in the last scan. */
+  const places: string[] = [];
   /** Scans as a new command does. */
   const scan = async (flags = {}) => {
     const plan = await planOf(flags);
     const opened: unknown[] = [];
+    places.length = 0;
     const animals: (number | undefined)[] = [];
     using _counts = spyOn(
       ForeignLabels.prototype,
@@ -103,8 +109,9 @@ async function studyIn(folder: string, signaling: SignalingLab) {
     using _lists = spyOn(ForeignLabels.prototype, "listVideos", ([paths]) => opened.push(paths));
     notes.length = 0;
     const read = await filesRead(/predictions\.slp$/, async () => {
-      for (const { found } of await scanBatch(plan, new RoomConnection(options))) {
+      for (const { found, place } of await scanBatch(plan, new RoomConnection(options))) {
         animals.push(found?.animals);
+        places.push(basename(place.stem));
       }
     });
     return { animals, read: [...new Set([...opened.flat(), ...read])] };
@@ -141,8 +148,8 @@ async function studyIn(folder: string, signaling: SignalingLab) {
     lock,
     jobsFolder: options.jobsFolder,
     notes,
+    places,
     predictionsOf,
-    predict,
     scan,
   };
 }
@@ -158,13 +165,13 @@ function test(what: string, body: (study: Awaited<ReturnType<typeof studyIn>>) =
 }
 
 test("predictions are read once, and once more after an edit", async (study) => {
-  const { scan, predict, predictionsOf, notes } = study;
+  const { scan, at, predictionsOf, notes } = study;
   using _aged = agedFiles();
   equal((await scan()).read.length, 2);
   deepEqual(await scan(), { animals: [1, 1], read: [] });
-  await predict("b", 3);
+  savePoses(predictionsOf("b"), { video: "b", edits: [3], path: at("day/b.mp4") });
   for (const read of [[predictionsOf("b")], []]) {
-    deepEqual(await scan(), { animals: [1, 3], read });
+    deepEqual(await scan(), { animals: [1, 48], read });
     match(notes.join(), /b\.predictions\.slp, which was edited/);
   }
 });
@@ -232,6 +239,75 @@ test("--replace refuses the predictions of another video, and inputs that are no
   await rejects(scan({ replace: true, files, models: [], exports: ["csv"] }), /Remove --replace/);
 });
 
+test("a renamed or moved video keeps its predictions, and a copy gets its own", async (study) => {
+  const { scan, at } = study;
+  renameSync(at("day/a.mp4"), at("day/mouse7.mp4"));
+  deepEqual((await scan()).animals, [1, 1]);
+  await rejects(scan({ resume: false }), /already started \(2 of 2/);
+  await rejects(scan({ peakThreshold: 0.5 }), /2 videos .* different options/);
+  await cp(at("day/b.mp4"), at("day/copy.mp4"));
+  deepEqual((await scan()).animals, [1, undefined, 1]);
+  deepEqual((await scan({ output: at("second") })).animals, [undefined, undefined, undefined]);
+  for (const folder of ["models", "later"]) await Deno.mkdir(at(folder));
+  renameSync(at("day/mouse7.mp4"), at("later/mouse8.mp4"));
+  deepEqual((await scan({ files: [at("later")] })).animals, [1]);
+  deepEqual((await scan({ files: [at("later")], peakThreshold: 0.5 })).animals, [undefined]);
+});
+
+test("videos that have exchanged their names do not keep each other's results", async (study) => {
+  exchange(study.at("day/a.mp4"), study.at("day/b.mp4"));
+  await rejects(study.scan(), /different input/);
+});
+
+test("a video that was taken over is tracked only with --replace", async (study) => {
+  const { scan, at, notes, jobsFolder, predictionsOf } = study;
+  const path = write(at("day/old.mp4"), videoNamed("old"));
+  savePoses(predictionsOf("old"), { video: "old", edits: [], path });
+  await rejects(scan(), /no provenance record.*take it over with: sleap-rtc export/);
+  await new Laptop(jobsFolder).tables(at("day"), { use: [predictionsOf("old")] });
+  deepEqual((await scan()).animals, [1, 1]);
+  match(notes.join(), /Skipping 1 video that the study has poses of, such as .*old\.mp4/);
+  await rejects(scan({ resume: false }), /Add --resume .*, or --replace/);
+  deepEqual((await scan({ replace: true })).animals, [1, 1, undefined]);
+  deepEqual(study.places, ["a", "b", "old.retracked"]);
+});
+
+test("without a model, a study is tracked as before, or lists its choices", async (study) => {
+  const { at, notes, jobsFolder, predictionsOf } = study;
+  await Deno.mkdir(at("models"));
+  write(at("day2/c.mp4"), "c");
+  const recall = async (flags = {}) => {
+    const typed = describeJob({ kind: "track", files: [at("day2")], ...flags });
+    ok(typed.kind === "track");
+    return await withUsualMethod(
+      typed,
+      new KnownPredictions(jobsFolder),
+      (note) => notes.push(note),
+    );
+  };
+  const setOptions = (name: string, options: object) => {
+    const path = `${predictionsOf(name)}.provenance.json`;
+    const record = JSON.parse(Deno.readTextFileSync(path));
+    Object.assign(record.request.options, options);
+    write(path, JSON.stringify(record));
+  };
+  setOptions("a", { tracking: true, max_tracks: 2, peak_threshold: 0.3 });
+  await rejects(
+    recall(),
+    /several ways: --model \S+ --peak-threshold 0.3 --tracking --max-tracks 2 \(1 recording\); --model \S+ \(1 recording\)/,
+  );
+  setOptions("b", { tracking: true, max_tracks: 2, peak_threshold: 0.3 });
+  const { models, options, peakThreshold } = await recall({ options: { max_tracks: 3 } }) ?? fail();
+  deepEqual([models, options, peakThreshold], [
+    [at("model")],
+    { tracking: true, max_tracks: 3 },
+    0.3,
+  ]);
+  match(notes.join(), /Tracking like the rest of the study: --model \S+model .*\(2 recordings\)/);
+  write(at("model/best.ckpt"), "retrained");
+  await rejects(recall(), /cannot be found: the model model, which has gone or changed/);
+});
+
 test("predictions that arrive during the scan are not tracked again", async (study) => {
   using _download = spyOn(ForeignLabels.prototype, "countPredictions", study.delayResults());
   deepEqual((await study.scan({ resume: false, replace: true })).animals, [1, 1]);
@@ -247,8 +323,7 @@ test("a long scan reports its progress", async ({ scan, notes }) => {
   using _restore = { [Symbol.dispose]: () => void (systemClock.now = now) };
   systemClock.now = () => time = addMs(time, 6_000);
   await scan();
-  const steps = ["Looking for predictions", "Checking existing predictions"];
-  deepEqual(notes, steps.flatMap((step) => [`${step}: 1 of 2`, `${step}: 2 of 2`]));
+  deepEqual(notes, ["Looking for predictions: 1 of 2", "Looking for predictions: 2 of 2"]);
 });
 
 test("only videos without predictions count toward a batch's limit", async ({ scan, at }) => {

@@ -28,7 +28,7 @@ function combine(tables: Record<string, [text: string, source?: number | string]
       return { name, table, readTimes };
     });
     const path = join(folder, "all.csv");
-    await writeCombinedTable(path, parts, new AbortController().signal);
+    await writeCombinedTable(path, parts, { awaited: [], signal: new AbortController().signal });
     return { rows: parse(Deno.readTextFileSync(path)) };
   });
 }

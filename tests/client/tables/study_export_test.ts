@@ -19,6 +19,7 @@ import type { ExportOptions } from "../../../lib/api/contract.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
 import { ledgerSchema } from "../../../lib/client/study/core/ledger.ts";
+import { StudyState } from "../../../lib/client/study/study_state.ts";
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { LabelTable } from "../../../lib/sleap/labels/training_package/label_table.ts";
@@ -227,7 +228,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "0,1" });
     match(
       report.problems.join("\n"),
-      /^2 recordings were tracked more than once, and 1 of them corrected.*\n.*--use \S*day1\n.*--use \S*second$/,
+      /^2 recordings were tracked more than once.*\n +1 of 2 corrected, from the model model0:\n.*--use \S*day1\n +Not corrected, from the model model1:\n.*--use \S*second$/,
     );
     throws(() => requireTables(report), { kind: "bad_input", message: /2 of 2 recordings/ });
     const { copies } = await laptop.review(at("second"), at("proofread"));
@@ -245,7 +246,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     for (const day of ["day1", "day2"]) {
       await track(`${day}/cage1`, { output: `second/${day}`, model: 1 });
     }
-    match((await run()).problems.join("\n"), /--use \S*day1 --use \S*day2\n.*--use \S*second$/);
+    match((await run()).problems.join("\n"), /--use \S*day1 --use \S*day2\n.*\n.*--use \S*second$/);
   },
   async "each job's results stand for themselves while nothing is corrected or chosen"(
     { laptop, at, run, track },
@@ -390,7 +391,8 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     Deno.mkdirSync(at("day2/tables"));
     const { folder, recordings } = await run({}, "day2");
     deepEqual([folder, recordings.map(({ name }) => name)], [at("day2/tables"), ["cage1"]]);
-    await rejects(run({}, "../home"), /has no results/);
+    write(at("../other/notes.txt"), "");
+    await rejects(run({}, "../other"), /has no results/);
   },
   async "the combined table is renewed until it is deleted, and never covers a part"(
     { at, run, track },
@@ -574,7 +576,10 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     requireTables(await run());
     await using labels = new ForeignLabels();
     const file = at("day2/predictions/cage3.predictions.slp");
-    deepEqual([...await findMovedVideos(file, await requestOf(file), labels)], [[0, [moved]]]);
+    await using study = new StudyState(laptop.store.predictions, { findsVideos: true });
+    deepEqual([...await findMovedVideos(file, await requestOf(file), { labels, study })], [[0, [
+      moved,
+    ]]]);
     const [listed = []] = await labels.listVideos([file]);
     const place = { labelsPath: edit(file, [], at("fixes.slp")), scope: 0, isNeeded: true };
     const [found] = await findLocalVideos(listed.map((one) => ({ ...one, ...place })), {}, labels);
@@ -870,7 +875,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     const second = await track("day1/cage1", { output: "second", model: 1 });
     requireTables(await run({ use: [second] }));
   },
-  async "poses from other software need no confirmation, unless their video is the newer file"(
+  async "tracked poses from other software need one confirmation, whatever their dates"(
     { laptop, at, run, tables },
   ) {
     rmSync(at("day1"), { recursive: true });
@@ -881,17 +886,22 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       utimesSync(poses, saved, saved);
       await laptop.trackPoses(at(`tracked/${video}`), poses, 1);
     }
-    match((await run()).problems.join(), /^\S*b.predictions.slp has .* names the video \S*b.mp4/);
-    deepEqual(tables(), { "videos/a.csv": "0,1" });
+    match(
+      (await run()).problems.join(),
+      /a.predictions.slp with \S*a.mp4.*b.predictions.slp with \S*b.mp4/,
+    );
+    ok(!existsSync(at("tables")));
     requireTables(await run({ use: [at("tracked")] }));
     deepEqual(tables(), { "videos/a.csv": "0,1", "videos/b.csv": "0,1" });
   },
   async "a file without its origin counts once its video is confirmed"({ at, run, tables }) {
     const save = (path: string) => savePoses(at(FIRST), { video: "day1cage1", edits: [1], path });
+    renameSync(at("day1/cage1.mp4"), at("day1/rat7.mp4"));
     save("/worker/input.mp4");
-    await rejects(run({ use: [at(FIRST)] }), /select its video/);
+    await rejects(run({ use: [at(FIRST)] }), /select the video/);
+    renameSync(at("day1/rat7.mp4"), at("day1/cage1.mp4"));
     save(at("day1/cage1.mp4"));
-    match((await run()).problems.join(), /names the video \S*cage1.mp4, but no record/);
+    match((await run()).problems.join(), /cage1.predictions.slp with \S*cage1.mp4/);
     requireTables(await run({ use: [at(FIRST)] }));
     equal(tables()["day1/cage1.csv"], "0,1");
   },

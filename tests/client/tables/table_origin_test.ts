@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { cpSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { optionWords } from "../../../lib/client/tables/core/track_words.ts";
+import { optionWords } from "../../../lib/client/study/core/track_words.ts";
 import { tableOrigin } from "../../../lib/client/tables/table_origin.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";

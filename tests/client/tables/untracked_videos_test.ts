@@ -1,12 +1,14 @@
 /** Tests which videos without predictions an export misses. */
 
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, throws } from "node:assert/strict";
 import { readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { parse } from "csv-parse/sync";
 import type { JobId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { partialRecordsOf } from "../../../lib/client/submit/stopped_predictions.ts";
+import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { JobRecords } from "../../../lib/results/job_records.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
@@ -233,4 +235,38 @@ test("dropping a failed video does not hide a later one of that name", async (sc
   deepEqual(await scene.problems(), []);
   await scene.submit("study/day2/b.mp4", "running", { submitted_at_ms: 5, content: "new" });
   deepEqual(await scene.problems(), ["day2/b unfinished"]);
+});
+
+test("the combined table has what has arrived, and a row for each video to come", async (scene) => {
+  const { at, laptop, submit } = scene;
+  const combine = async () => {
+    const report = await laptop.tables(at("study"), { combined: true });
+    const rows = parse<Record<string, string>>(readFileSync(at("study/tables-combined.csv")), {
+      columns: true,
+    });
+    return { report, last: rows.at(-1), rows };
+  };
+  const track = (video: string, content: string) =>
+    laptop.track(at(`study/tracked/${content}`), content, { videoPath: at(video), isBare: true });
+  scene.remove("study/tracked/first.predictions.csv");
+  await submit("study/m2/day1/b.mp4", "running");
+  const { report, rows, last } = await combine();
+  deepEqual([rows.length, rows[0]?.["problem"]], [49, ""]);
+  deepEqual(Object.values(last ?? {}).filter(Boolean), ["m2/day1/b", "unfinished"]);
+  throws(() => requireTables(report), /1 of 2 recordings has no current table/);
+  await track("study/m2/day1/b.mp4", "submitted");
+  const whole = await combine();
+  deepEqual([whole.rows.length, whole.last?.["problem"], whole.report.problems], [
+    96,
+    undefined,
+    [],
+  ]);
+});
+
+test("a failed video keeps the first combined table back, and the export says so", async (scene) => {
+  await scene.submit("study/m2/day1/b.mp4", "failed");
+  const { combined, warnings } = await scene.laptop.tables(scene.at("study"), { combined: true });
+  deepEqual([combined, warnings], [null, [
+    "tables-combined.csv will be written once nothing stops the export.",
+  ]]);
 });

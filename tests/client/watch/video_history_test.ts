@@ -4,10 +4,11 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { basename, join } from "node:path";
 import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
-import { SavedRecordings } from "../../../lib/client/watch/saved_recordings.ts";
 import { unsavedVideos } from "../../../lib/client/watch/unsaved_jobs.ts";
 import { VideoHistory, type VideoNeed } from "../../../lib/client/watch/video_history.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
+import { newJobId } from "../../../lib/os/random_ids.ts";
 import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
 import type { Provenance } from "../../../lib/results/provenance.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
@@ -18,6 +19,7 @@ import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
 import { INFO, run, task } from "../../keeper/core/tasks.ts";
 import { withFolder } from "../../support/condition.ts";
 import { agedFiles, filesRead } from "../../support/file_reads.ts";
+import { Laptop, savePoses, videoNamed, write } from "../study/study_scene.ts";
 
 const ROOM = { roomId: roomIdSchema.parse("abcdefgh") };
 const TIME = new Date(2026, 2, 1, 9, 15);
@@ -26,32 +28,32 @@ async function saveResults(path: string, { predictions }: VideoPlace): Promise<v
   const { size: bytes, mtime } = await Deno.stat(path);
   const modified = mtime?.toISOString() ?? null;
   const fingerprint = await fingerprintFile(path);
+  savePoses(predictions, { video: "a", edits: [], path, origin: crypto.randomUUID() });
   const record: Provenance = {
     format: 1,
-    job_id: "job-aaaaaaaaaaaat1",
+    job_id: newJobId(),
     request: {
       submitted_at: "",
       sleap_rtc_version: "",
       inputs: { files: [{ path, bytes, modified, fingerprint, sha256: null }] },
       models: { files: [] },
+      model_name: "mice",
       videos: { files: [] },
       worker_videos: [],
       options: {},
     },
     worker: { id: "a" },
-    results: [],
+    results: [{ path: basename(predictions), ...await digestFile(predictions) }],
   };
-  await Deno.writeTextFile(predictions, "predictions");
   await Deno.writeTextFile(provenancePathOf(predictions), JSON.stringify(record));
 }
 
 async function sceneIn(folder: string) {
   const at = (name: string) => join(folder, name);
-  const saved = new SavedRecordings();
   await Deno.mkdir(at("predictions"));
   const needOf = async (name: string): Promise<VideoNeed> => {
-    const history = await VideoHistory.read({ jobsFolder: at("jobs"), room: ROOM }, {
-      saved,
+    await using history = await VideoHistory.read({ jobsFolder: at("jobs"), room: ROOM }, {
+      output: undefined,
       stemOf: (file) => resultStems([file])[0] ?? file,
       isWatched: (file) => file.startsWith(folder),
       hasReportedFailure: () => false,
@@ -103,16 +105,19 @@ Deno.test("a renamed video is not repeated, but a copy and a successor are track
     equal(await track("copy.mp4", "the second"), "copy");
   }));
 
-Deno.test("an empty video, and one that is newer than unrecorded predictions, are reported", () =>
+Deno.test("an empty video, and predictions that the study has not taken over, are reported", () =>
   withFolder(async (folder) => {
     const { record, noteOn, at } = await sceneIn(folder);
     await record("a.mp4", "");
     match(await noteOn("a.mp4"), /while it is empty/);
-    await record("a.mp4", "video");
-    await record("predictions/a.predictions.slp", "by another program");
+    const path = write(at("a.mp4"), videoNamed("a"));
+    const foreign = savePoses(at("predictions/a.predictions.slp"), { video: "a", edits: [], path });
+    match(await noteOn("a.mp4"), /no record shows which video .*a\.predictions\.slp is of/);
+    await Deno.mkdir(at("tables"));
+    await new Laptop(at("jobs")).tables(folder, { use: [foreign] });
     equal(await noteOn("a.mp4"), "");
-    await Deno.utime(at("a.mp4"), TIME, new Date(2026, 2, 2));
-    match(await noteOn("a.mp4"), /newer than .*a\.predictions\.slp/);
+    await Deno.rename(path, at("b.mp4"));
+    equal(await noteOn("b.mp4"), "");
   }));
 
 Deno.test("a submitted video is followed until it is saved, even if it has been archived", () =>
@@ -139,14 +144,14 @@ Deno.test("a submitted video is followed until it is saved, even if it has been 
     deepEqual(await afterRun({ is_fetched: true }), [[], "nothing"]);
   }));
 
-Deno.test("a new video rereads no record of its size and time, unless one was replaced", () =>
+Deno.test("a new video is compared with the tracked ones without a read of them or their poses", () =>
   withFolder(async (folder) => {
     const { track, record, needOf, noteOn, at } = await sceneIn(folder);
     for (const name of "abcde") await track(`${name}.mp4`, name);
     await record("new.mp4", "n");
     using _aged = agedFiles();
     equal((await needOf("new.mp4")).type, "submit");
-    deepEqual(await filesRead(/provenance/, () => needOf("new.mp4")), []);
+    deepEqual(await filesRead(/\b[a-e]\.(mp4|predictions\.slp)$/, () => needOf("new.mp4")), []);
     await record("a.mp4", "z");
     await saveResults(at("a.mp4"), new VideoPlace(at("predictions/a")));
     await Deno.rename(at("a.mp4"), at("renamed.mp4"));

@@ -45,7 +45,7 @@ async function writeTables(study: string): Promise<void> {
   await writeCombinedTable(
     join(study, "tables-combined.csv"),
     [part],
-    new AbortController().signal,
+    { awaited: [], signal: new AbortController().signal },
   );
 }
 

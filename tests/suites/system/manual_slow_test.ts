@@ -253,7 +253,7 @@ Deno.test("e2e: the guides to proofreading and tables find a swap, and export it
         }),
     );
   for (const example of consoleExamples(pageAt(PROOFREADING_PAGE))) {
-    if (example.command === "sleap-rtc export") {
+    if (example.command.startsWith("sleap-rtc export")) {
       await endsWith(laptop.type(`${drawing} --transpose ${copy}.slp`), 0);
     }
     await run(example);

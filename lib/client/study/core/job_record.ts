@@ -69,6 +69,14 @@ export function downloadedDigest(
   return record?.results.find(({ path }) => path.normalize() === wanted)?.sha256;
 }
 
+/** Identifies a model by the content of its weights, or of all its files if it was exported. */
+export function weightsOf(files: readonly RecordedModelFile[]): string {
+  const weights = files.filter(({ path }) => /\.(ckpt|h5|safetensors)$/.test(path));
+  return (weights.length > 0 ? weights : files).map(({ sha256, fingerprint }) =>
+    sha256 ?? fingerprint
+  ).sort().join();
+}
+
 /** Returns the task that has made a result. */
 export function taskOf(record: StudyJob | undefined): JobId | undefined {
   return record && isJobId(record.job_id) ? jobOfRunId(record.job_id) : undefined;

@@ -1,7 +1,7 @@
 /** Describes a recording as `results`, `review`, the dashboard and both APIs show it. */
 
 import type { Proofreading, VideoExport } from "../../../sleap/quality/core/proofreading.ts";
-import { foreignPathOf } from "../../../sleap/runner/foreign_path.ts";
+import { foreignPathOf, parentOf } from "../../../sleap/runner/foreign_path.ts";
 import { inputOf, type StudyJob } from "./job_record.ts";
 import { type PoseRun, predictionsOf, recordedPaths } from "./runs.ts";
 import type { DecidedStudy, StudyRecording } from "./study.ts";
@@ -131,6 +131,21 @@ export function counts(view: RecordingView, sha256: string): boolean {
     .find(({ base, sha256: own }) => own === sha256 || base?.sha256 === sha256);
   const poses = files.find((one) => one.sha256 === sha256)?.poses ?? copied?.base?.poses;
   return poses === current.poses || !current.isCorrected && current.run.untouched.has(sha256);
+}
+
+/**
+ * Returns whether a file is a review's copy that nobody has edited, and a new one would be better.
+ *
+ * @param hasSuggestions Whether a new copy would get some.
+ */
+export function isStaleCopy(view: RecordingView, path: string, hasSuggestions = false): boolean {
+  const copy = view.files.find((one) => one.path === path);
+  const { record } = copy?.run.copies.find(({ record }) => record.base?.poses === copy.poses) ?? {};
+  if (copy === undefined || record === undefined || view.file === null) return false;
+  // After Save As, the folder has the current poses under another name.
+  const folder = parentOf(path);
+  return !view.files.some((one) => parentOf(one.path) === folder && counts(view, one.sha256)) ||
+    hasSuggestions && record.is_unsearched === true && record.sha256 === copy.sha256;
 }
 
 /** Returns the part of a recording's state that programs get. */

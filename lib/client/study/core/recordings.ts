@@ -42,6 +42,9 @@ export function videoFinder(
     const equal = fingerprint === undefined ? [] : byContent.get(fingerprint) ?? [];
     // A study that was copied has its own videos, although the recorded path may still exist.
     const isOwn = paths.isWithin(home, predictionsOf(run) ?? run.copies[0]?.record.source ?? home);
+    if (videos.get(path) === (fingerprint ?? "") && (!isOwn || paths.isWithin(home, path))) {
+      return path;
+    }
     const own = equal.filter((one) => isOwn && paths.isWithin(home, one));
     return mostAlike(own.length > 0 ? own : equal, (one) => likeness(one, path));
   };

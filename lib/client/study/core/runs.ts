@@ -59,6 +59,11 @@ export function newRun(key: string, known?: KnownRun): PoseRun {
   };
 }
 
+/** Returns whether other software has made a run's poses. */
+export function isForeign({ jobId, results }: PoseRun): boolean {
+  return jobId === undefined && results.length === 0;
+}
+
 /** Returns the paths at which jobs and reviews have put a run's files. */
 export function recordedPaths({ results, copies }: PoseRun): string[] {
   const current = results.filter(({ state }) => state === "current");
@@ -104,7 +109,6 @@ export function placeFiles(scan: Scan, ledger: StudyLedger): PoseRun[] {
   addUnattributedCopies(all, scan);
   for (const run of all) run.scope = scopeByFiles(run);
   inheritVideos(all, scan);
-  if (addGivenVideos(all, scan)) inheritVideos(all, scan);
   return all;
 }
 
@@ -157,7 +161,7 @@ function addFile(run: PoseRun, file: PoseFile): void {
 function indexRuns<Key>(
   runs: Iterable<PoseRun>,
   keysOf: (run: PoseRun) => readonly (Key | undefined)[],
-): ReadonlyMap<Key | undefined, PoseRun[]> {
+): Map<Key | undefined, PoseRun[]> {
   const index = new Map<Key | undefined, PoseRun[]>();
   for (const run of runs) {
     for (const key of new Set(keysOf(run))) {
@@ -165,6 +169,14 @@ function indexRuns<Key>(
     }
   }
   return index;
+}
+
+function relativesOf(
+  sample: readonly number[],
+  byPose: ReadonlyMap<number | undefined, readonly PoseRun[]>,
+): PoseRun[] {
+  return [...new Set(sample.flatMap((hash) => byPose.get(hash) ?? []))]
+    .filter((run) => sharePoses(run.sample, sample));
 }
 
 /**
@@ -215,14 +227,17 @@ function addUnrecordedRuns(
 ): void {
   const measured = new Map(scan.results.filter(({ job }) => !job).map((one) => [one.path, one]));
   const results = [...files].filter(({ path }) => measured.has(path));
+  const byPose = indexRuns(files.size > 0 ? runs.values() : [], ({ sample }) => sample);
   for (const file of new Set([...results, ...files])) {
     const result = measured.get(file.path);
-    const related = file.origin !== undefined || result ? [] : runs.values()
-      .filter(({ origin, sample }) => origin === undefined && sharePoses(sample, file.sample));
+    const related = file.origin !== undefined || result
+      ? []
+      : relativesOf(file.sample, byPose).filter(({ origin }) => origin === undefined);
     const key = file.origin ??
       (result ? scan.paths.recordedPath(scan.home, file.path) : file.poses);
-    const run = likeliest([...related], file, scan) ?? runs.getOrInsertComputed(key, newRun);
+    const run = likeliest(related, file, scan) ?? runs.getOrInsertComputed(key, newRun);
     addFile(run, file);
+    for (const hash of run.sample) byPose.getOrInsert(hash, []).push(run);
   }
   for (const run of runs.values().filter(({ jobId }) => jobId === undefined)) {
     run.results.push(...run.files.flatMap(({ path }) => measured.get(path) ?? []));
@@ -270,9 +285,8 @@ function inheritVideos(runs: readonly PoseRun[], scan: Scan): void {
     for (const run of open) {
       const inputs = byBytes.get(inputOf(run.job)?.sha256 ?? undefined)
         ?.filter(({ scope, video }) => scope !== "video" || video !== undefined);
-      const relatives = [...new Set(run.sample.flatMap((hash) => byPose.get(hash) ?? []))]
-        .filter(({ scope, video }) => scope === "video" && video !== undefined)
-        .filter(({ sample }) => sharePoses(sample, run.sample));
+      const relatives = relativesOf(run.sample, byPose)
+        .filter(({ scope, video }) => scope === "video" && video !== undefined);
       const [file] = run.files;
       const parent = file && (likeliest(inputs, file, scan) ?? likeliest(relatives, file, scan));
       if (parent === undefined) continue;
@@ -282,22 +296,4 @@ function inheritVideos(runs: readonly PoseRun[], scan: Scan): void {
       open.delete(run);
     }
   }
-}
-
-/**
- * A study may consist of poses from other software, which the user has given tracks. Each is then of the
- * video that its job has found, unless something suggests that this has taken the name of another:
- * a model's results in the study, the origin of a run that has left it, or a video that is the newer file.
- */
-function addGivenVideos(runs: readonly PoseRun[], { results, files }: Scan): boolean {
-  if (results.some(({ job }) => job !== undefined && !isTrackerOnly(job))) return false;
-  const foreign = new Set(files.filter(({ origin }) => !origin).map(({ sha256 }) => sha256));
-  const open = runs.filter(({ scope, video }) => scope === "video" && video === undefined);
-  for (const run of open) {
-    const video = videoOf(run.job);
-    const isForeign = foreign.has(inputOf(run.job)?.sha256 ?? "");
-    if (!video || !isForeign || !run.results.some((one) => one.hasOlderVideo)) continue;
-    run.video = { path: video.path, fingerprint: video.fingerprint };
-  }
-  return open.some(({ video }) => video !== undefined);
 }

@@ -30,8 +30,10 @@ export interface PoseFile {
   readonly source: string | undefined;
   /** The path that it stores for each of its videos. */
   readonly videos: readonly string[];
-  /** The file that the first of those leads to now. It is looked for only if the origin is new. */
+  /** The video that it seems to be of. That is looked for only if the study does not know it. */
   readonly linkedVideo: string | undefined;
+  /** A video that has the right name, but another length. */
+  readonly misfitVideo?: string | undefined;
   readonly parts: readonly string[];
   readonly hasLabels: boolean;
 }
@@ -43,8 +45,6 @@ export interface RecordedResult {
   readonly job: StudyJob | undefined;
   readonly sha256: string | undefined;
   readonly origin: string | undefined;
-  /** Whether the job's video was there before its input was last saved. */
-  readonly hasOlderVideo?: boolean;
   /** `earlier` if a later job has taken its name, and `replaced` after `track --replace`. */
   readonly state: "current" | "earlier" | "replaced";
 }

@@ -59,7 +59,8 @@ export function decideStudy(scan: Scan, ledger: StudyLedger): DecidedStudy {
   for (const run of runs) {
     const named = namedVideo(run, scan, find);
     // Poses without a video could be those of any recording, unless the study knows no video at all.
-    const isAlone = !hasVideos && named.place === undefined;
+    const isAlone = !hasVideos && named.place === undefined &&
+      !run.files.some(({ misfitVideo }) => misfitVideo);
     // A tracker's input may have been a clip or a partial result.
     const isOfJob = run.results.length > 0 && !isTrackerOnly(run.job) || run.video !== undefined;
     const video = run.video?.fingerprint ? run.video : isAlone && isOfJob ? named : undefined;

@@ -22,6 +22,8 @@ const copySchema = z.object({
   origin_sha256: z.string().optional(),
   /** The copy's own first digest. */
   sha256: z.string().optional(),
+  /** Set if nothing could be suggested in it, because no worker had searched its poses for swaps. */
+  is_unsearched: z.literal(true).optional(),
   /** The file that was copied: the predictions, or their corrected version. */
   base: z.object({
     file: z.string(),

@@ -14,7 +14,7 @@ import { addsPoses, sharePoses } from "../../../sleap/labels/core/pose_signature
 import { inputOf } from "./job_record.ts";
 import type { StudyEntry } from "./ledger.ts";
 import type { RunGroup } from "./recordings.ts";
-import { type PoseRun, predictionsOf, recordedPaths } from "./runs.ts";
+import { isForeign, type PoseRun, predictionsOf, recordedPaths } from "./runs.ts";
 import type { PoseFile, Scan, SeenCorrection, Unreadable } from "./scan.ts";
 
 /** One file of a recording. */
@@ -77,6 +77,8 @@ export function versionsOf({ runs, last }: RunGroup, evidence: Evidence): Versio
     const places = recordedPaths(run);
     if (run.known?.chosen) places.push(paths.resolve(home, run.known.chosen));
     if (source && last.entry.run === run.key) places.push(source);
+    // A file beside one that was taken over may be an earlier version of that.
+    const originals = isForeign(run) ? run.copies.map(({ path }) => path) : places;
     const written = new Set([...run.untouched, ...run.copies.map((one) => one.record.base?.poses)]);
     // Nothing shows what the job of a colleague has saved.
     const mayCompare = (run.results.length > 0 ? run.untouched : untouched).size > 0;
@@ -87,7 +89,7 @@ export function versionsOf({ runs, last }: RunGroup, evidence: Evidence): Versio
         (file.hasLabels || !addsPoses(sample, run.sample));
       const isExpected = written.has(poses) || written.has(sha256) || places.includes(path) ||
         last !== undefined && hasPosesOf(last.entry, { ...file, run }) ||
-        keepsPoses && places.some((place) => paths.dirname(place) === paths.dirname(path));
+        keepsPoses && originals.some((place) => paths.dirname(place) === paths.dirname(path));
       return {
         ...file,
         run,
@@ -142,7 +144,7 @@ export function withoutSuperseded(versions: readonly Version[]): readonly Versio
   return left;
 }
 
-function wasReplaced({ results }: PoseRun): boolean {
+export function wasReplaced({ results }: PoseRun): boolean {
   return results.some(({ state }) => state === "replaced") &&
     !results.some(({ state }) => state === "current");
 }

@@ -3,12 +3,13 @@
 import { UsageError } from "../../../base/usage_error.ts";
 import { isPoseFile } from "../../study/core/file_names.ts";
 import type { KnownRun, StudyLedger } from "../../study/core/ledger.ts";
-import type { PoseRun } from "../../study/core/runs.ts";
+import { isForeign, type PoseRun } from "../../study/core/runs.ts";
 import { isInside, type Unreadable } from "../../study/core/scan.ts";
 import {
   type DecidedStudy,
   decideStudy,
   dropKey,
+  type Outlier,
   type StudyRecording,
 } from "../../study/core/study.ts";
 import {
@@ -17,7 +18,7 @@ import {
   type Version,
   withoutSuperseded,
 } from "../../study/core/verdict.ts";
-import { missingCopies, missingPaths, straysOf } from "./open_questions.ts";
+import { missingCopies, missingPaths, proposedPairs, straysOf } from "./open_questions.ts";
 import { listRows, type RecordingRow, withHeldNames } from "./table_rows.ts";
 import type { UntrackedVideo } from "./untracked_videos.ts";
 
@@ -66,6 +67,39 @@ function remember(ledger: StudyLedger, run: PoseRun): KnownRun {
   return ledger.runs[key] = { ...ledger.runs[key], job, origin, scope, video, ...digests };
 }
 
+/** Accepts the videos that were proposed for runs, and chooses no version. */
+export function withConfirmedVideos(
+  study: DecidedStudy,
+  confirmed: readonly Outlier[],
+): DecidedStudy {
+  const ledger = updatedLedger(study);
+  confirmVideos(ledger, confirmed);
+  return withTakenOver(decideStudy(study.scan, ledger));
+}
+
+function confirmVideos(ledger: StudyLedger, confirmed: readonly Outlier[]): void {
+  for (const { run, video } of confirmed) {
+    remember(ledger, run).video = { path: video.path, fingerprint: video.fingerprint };
+  }
+}
+
+/** Takes over each new recording of foreign poses that has only one version. */
+function withTakenOver(study: DecidedStudy): DecidedStudy {
+  const ledger = updatedLedger(study);
+  for (const recording of study.recordings) {
+    const [file, ...others] = recording.files.filter(({ isAside }) => !isAside);
+    const isOnly = file && others.every(({ poses }) => poses === file.poses);
+    if (isOnly) takeOver(ledger, recording, file);
+  }
+  return decideStudy(study.scan, ledger);
+}
+
+/** The first version that counts stands for the predictions, if no job has recorded those. */
+function takeOver(ledger: StudyLedger, { runs, last }: StudyRecording, file: Version): void {
+  if (last || runs.some((run) => !isForeign(run) || run.untouched.size > 0)) return;
+  remember(ledger, file.run).untouched = [file.sha256, file.poses].sort();
+}
+
 /**
  * Makes the named files count, or in the named folders one file of each recording.
  *
@@ -81,11 +115,15 @@ export function withChoices(before: DecidedStudy, use: readonly string[]): Choic
     files.filter((file) => paths.isWithin(path, file.path));
   const confirming = updatedLedger(before);
   const asked = listRows(before, []).rows;
+  const pairs = proposedPairs(before);
+  const choosing = new Set(use.filter((path) => !isPoseFile(path)));
   for (const path of use) {
+    const hasPairs = pairs.some(({ file }) => paths.isWithin(path, file.path));
     const isChoice = !isPoseFile(path) && before.recordings.some((one) => {
       const file = meantIn(filesIn(path, one), one);
-      return file !== undefined && (file.isAside || one.verdict.type !== "counts");
+      return file !== undefined && (file.isAside && !hasPairs || one.verdict.type !== "counts");
     });
+    if (hasPairs && !isChoice) choosing.delete(path);
     const strays = before.outliers.filter((one) => filesIn(path, one).length > 0);
     const confirmed = isChoice ? [] : strays.filter(({ mayConfirm }) => mayConfirm);
     const rows = asked.filter(({ recording }) => recording && filesIn(path, recording).length > 0);
@@ -93,9 +131,7 @@ export function withChoices(before: DecidedStudy, use: readonly string[]): Choic
       const lacksVideo = strays.some(({ reason }) => reason === "unlinked");
       return { type: lacksVideo ? "no_video" : "nothing", path };
     }
-    for (const { run, video } of confirmed) {
-      remember(confirming, run).video = { path: video.path, fingerprint: video.fingerprint };
-    }
+    confirmVideos(confirming, confirmed);
     for (const { recording, problem } of isChoice || confirmed.length > 0 ? [] : rows) {
       if (problem?.type !== "video_replaced") continue;
       for (const run of recording?.runs ?? []) {
@@ -103,14 +139,15 @@ export function withChoices(before: DecidedStudy, use: readonly string[]): Choic
       }
     }
   }
-  const study = decideStudy(scan, confirming);
+  const study = withTakenOver(decideStudy(scan, confirming));
   const ledger = updatedLedger(study);
   const overruled: string[] = [];
   for (const recording of study.recordings) {
     const { files, runs, verdict, last } = recording;
     const named = use.flatMap((path) => files.find((file) => file.path === path) ?? []);
-    const meant = use.filter((path) => !isPoseFile(path))
-      .flatMap((path) => meantIn(filesIn(path, recording), recording) ?? []);
+    const meant = [...choosing].flatMap((path) =>
+      meantIn(filesIn(path, recording), recording) ?? []
+    );
     const [file, ...others] = named.length > 0 ? named : meant;
     if (file === undefined) continue;
     // A choice would forget the corrections in a file that the user cannot look at.
@@ -129,6 +166,7 @@ export function withChoices(before: DecidedStudy, use: readonly string[]): Choic
         ? paths.recordedPath(home, file.path)
         : undefined;
     }
+    takeOver(ledger, recording, file);
     if (last && (named.length > 0 || !last.entry.corrected)) giveUpSource(ledger, recording);
     if (named.length > 0) dropCopies(ledger, study, { recording });
   }

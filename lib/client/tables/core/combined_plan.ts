@@ -10,10 +10,13 @@ export type CombinedStep =
   | { readonly type: "blocked" }
   /** The study has a problem. The old file stays, because it may be the last place that has some poses. */
   | { readonly type: "leave" }
+  /** The study has a problem, and no such file yet. */
+  | { readonly type: "postpone" }
   /** A file with the digest `unrecorded` is there. It is ours only if the new one has the same bytes. */
   | {
     readonly type: "write";
     readonly parts: readonly CombinedPart[];
+    readonly awaited: readonly string[];
     readonly basis: string;
     readonly unrecorded: string | undefined;
   };
@@ -40,12 +43,16 @@ export function withCombinedWish(
   return { ...ledger, combined, vanished_combined: combined ? undefined : vanished };
 }
 
-/** @param names Those of all recordings. Absent if the study has a problem. */
+/**
+ * @param names The recordings that have tables. Absent if the study has a problem.
+ * @param awaited Those whose predictions are still to come, which is no problem.
+ */
 export function planCombined(
   ledger: StudyLedger,
   found: ReadResult<string>,
-  { names, digestOf }: {
+  { names, awaited, digestOf }: {
     readonly names: readonly string[] | undefined;
+    readonly awaited: readonly string[];
     digestOf(text: string): string;
   },
 ): CombinedStep {
@@ -55,8 +62,9 @@ export function planCombined(
   const sha256 = found.state === "present" ? found.value : undefined;
   const isOwn = sha256 !== undefined && known.sha256.includes(sha256);
   if (sha256 !== undefined && !isOwn && known.sha256.length > 0) return { type: "blocked" };
-  if (names === undefined) return { type: isOwn ? "leave" : "none" };
-  const { parts, basis } = combinedFrom(ledger, names, digestOf);
+  if (names === undefined) return { type: isOwn ? "leave" : "postpone" };
+  const { parts, basis: arrived } = combinedFrom(ledger, names, digestOf);
+  const basis = awaited.length === 0 ? arrived : digestOf(JSON.stringify([arrived, awaited]));
   if (isOwn && known.sha256.length === 1 && known.basis === basis) return { type: "current" };
-  return { type: "write", parts, basis, unrecorded: isOwn ? undefined : sha256 };
+  return { type: "write", parts, awaited, basis, unrecorded: isOwn ? undefined : sha256 };
 }

@@ -35,6 +35,11 @@ export function hasOpenQuestions({ strays, missing, faults }: OpenQuestions): bo
   return strays.length + missing.length + faults.length > 0;
 }
 
+/** Returns the files whose video the user only has to confirm. */
+export function proposedPairs(study: DecidedStudy): Stray[] {
+  return straysOf(study).filter(({ file, outlier }) => outlier.mayConfirm && !file.isAside);
+}
+
 /** Includes those that the user has dropped. */
 export function straysOf({ scan, recordings, outliers }: DecidedStudy): Stray[] {
   const { dirname } = scan.paths;

@@ -13,8 +13,8 @@ export const poseOutlineSchema = z.object({
   origin: z.string().nullable(),
   /** The path of that run's input. */
   source: z.string().nullable(),
-  /** Whether it has any frame, even one without animals. */
-  hasFrames: z.boolean(),
+  /** The number of frames that it lists, including those without animals. */
+  frames: z.int().min(0),
   hasPredictions: z.boolean(),
   hasLabels: z.boolean(),
   /** Whether it has labels, and poses in fewer than half of the first video's frames. */

@@ -31,13 +31,27 @@ function placesFor(habits: Habits): readonly string[] {
 export function* drawOpening(world: StudyWorld, random: Random, habits: Habits): Iterable<string> {
   const one = <T>(items: readonly T[]) => pick(items, random);
   const places = placesFor(habits);
-  const video = `${one(places)}/${one(VIDEO_NAMES)}.mp4`;
+  let video = `${one(places)}/${one(VIDEO_NAMES)}.mp4`;
   const results = one(places);
   yield `record ${video}`;
-  yield `track ${video} ${results}`;
+  const isForeign = below(4, random) === 0;
+  yield isForeign
+    ? `foreign ${video} ${results}/${one(POSE_NAMES)}.slp ${below(2, random)}`
+    : `track ${video} ${results}`;
+  if (isForeign || below(3, random) === 0) yield "export";
+  if (below(4, random) === 0) {
+    const renamed = `${posix.dirname(video)}/renamed.mp4`;
+    yield `move ${video} ${renamed}`;
+    yield `resume ${renamed} . 0`;
+    video = renamed;
+  }
   for (let round = below(2, random); round < 2; round++) {
     const output = one(habits === "disk" && below(2, random) ? OUTSIDE : places) ?? "";
     yield `review ${results} ${output}`;
+    if (below(3, random) === 0) {
+      yield `replace ${video} . ${1 - round}`;
+      yield `review ${posix.dirname(video)}/predictions ${output}`;
+    }
     const copy = one(world.files(".slp", world.at(output)));
     if (copy !== undefined && round === 1) yield `correct ${world.nameOf(copy)}`;
   }
@@ -76,6 +90,9 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
     [2, "batch", video && posix.dirname(video), output, below(2, random)],
     [1, "watch", video, output],
     [1, "shards", video, output, below(2, random)],
+    [2, "resume", video, ".", below(2, random)],
+    [2, "replace", video, ".", below(2, random)],
+    [3, "foreign", video, target, below(2, random)],
     [1, "stop", video, output],
     [1, "track-arena", video, one(places)],
     [3, "track-poses", editable, below(2, random) ? posix.dirname(file ?? ".") : one(places)],

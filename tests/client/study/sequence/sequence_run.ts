@@ -66,21 +66,25 @@ export async function playSequence(
     return [];
   }
 
+  async function settle(command: string): Promise<void> {
+    const answers = await play(command);
+    counts.exports += Number(command.startsWith("export"));
+    counts.questions += Number(answers.length > 0);
+    ok(habits !== "common" || answers.length === 0, "the common path has asked a question");
+    for (let given = 0, next; (next = answers.shift()); given++) {
+      ok(given < ANSWERS_MAX, "the export keeps refusing");
+      answers.push(...await play(next));
+    }
+  }
+
   try {
     if (seed % 3 === 0) await play("delete models");
     if (habits !== "common" && below(2, random)) {
-      for (const command of drawOpening(world, random, habits)) await play(command);
+      for (const command of drawOpening(world, random, habits)) await settle(command);
     }
     for (let step = 0; step <= ACTIONS; step++) {
       const command = step < ACTIONS ? drawAction(world, random, habits) : "export";
-      const answers = await play(command);
-      counts.exports += Number(command.startsWith("export"));
-      counts.questions += Number(answers.length > 0);
-      ok(habits !== "common" || answers.length === 0, "the common path has asked a question");
-      for (let given = 0, next; (next = answers.shift()); given++) {
-        ok(given < ANSWERS_MAX, "the export keeps refusing");
-        answers.push(...await play(next));
-      }
+      await settle(command);
     }
   } catch (cause) {
     throw new Error(`seed ${seed}: ${errorMessage(cause)}\n${history.join("\n")}`, { cause });

@@ -81,9 +81,16 @@ export class StudyReferee {
       this.#world.at(names.at(-1) ?? ""),
       verb === "gather" ? basename(source) : "",
     );
-    const isByProgram = /^(review|track|predict|batch|watch|shards|stop)/.test(command);
+    const isByProgram = /^(review|track|predict|batch|watch|shards|stop|resume|replace)/.test(
+      command,
+    );
     const before = this.#world.files(".slp");
+    const hidden = this.#replacedFiles();
+    const isTracked = verb === "resume" && this.#isTracked(source);
     await this.#world.run(command);
+    if (verb === "resume") this.#checkResume(source, before, isTracked);
+    if (verb === "replace") this.#noteReplacement(source, hidden);
+    if (verb === "review") this.#checkReview();
     this.#asWritten = this.#asWritten.filter((path) => !isBelow(target, path) || isByProgram);
     if (isByProgram) {
       const written = this.#world.files(".slp").filter((path) => !before.includes(path));
@@ -109,6 +116,58 @@ export class StudyReferee {
     for (const [key, file] of this.#sources) this.#sources.set(key, moved(file));
   }
 
+  #replacedFiles(): string[] {
+    const visible = this.#world.files(".slp");
+    return this.#world.filesWithReplaced(".slp").filter((path) => !visible.includes(path));
+  }
+
+  /** Returns whether the only copy of a video has a job's results in the folder that the command fills. */
+  #isTracked(video: string): boolean {
+    const world = this.#world;
+    const content = world.videoAt(video) ?? "";
+    const folder = join(dirname(video), "predictions");
+    return world.copiesOf(content) === 1 && world.files(".predictions.slp", folder).some((path) => {
+      const { video, isPartial, input } = posesIn(path);
+      return dirname(path) === folder && video === content && !isPartial && !input &&
+        this.#asWritten.includes(path) && existsSync(`${path}.provenance.json`);
+    });
+  }
+
+  /** A tracked video is not tracked again under any name, and no other is left out. */
+  #checkResume(video: string, before: readonly string[], isTracked: boolean): void {
+    const world = this.#world;
+    const all = world.files(".slp");
+    ok(!isTracked || all.length === before.length, `${video} was tracked again`);
+    const hasPoses = all.map(posesIn).some((one) => one.video === world.videoAt(video));
+    ok(hasPoses, `${video} was left out, although no file has its poses`);
+  }
+
+  /** The owner has decided against the unedited predictions that have made way, and against nothing else. */
+  #noteReplacement(video: string, hidden: readonly string[]): void {
+    for (const path of this.#replacedFiles().filter((one) => !hidden.includes(one))) {
+      const poses = posesIn(path);
+      ok(poses.video === this.#world.videoAt(video), `${path} is of another video`);
+      ok(poses.edits.length === 0 || poses.input, `${path} was edited`);
+      this.#rejected.add(keyOf(poses));
+    }
+  }
+
+  /** An unedited copy must not show predictions that the only visible results have replaced. */
+  #checkReview(): void {
+    const world = this.#world;
+    const hidden = this.#replacedFiles().map(posesIn);
+    for (const copy of world.reviewed.filter((path) => this.#asWritten.includes(path))) {
+      const poses = posesIn(copy);
+      const rivals = world.files(".slp").filter((path) =>
+        !isCopy(path) && areRivals(posesIn(path), poses)
+      );
+      const isReplaced = poses.edits.length === 0 && rivals.length === 1 &&
+        hidden.some(({ origin }) => origin === poses.origin) &&
+        rivals.every((path) => isRecorded(path) && keyOf(posesIn(path)) !== keyOf(poses));
+      ok(!isReplaced, `${copy} has poses that were replaced`);
+    }
+  }
+
   beforeExport(): void {
     this.#before = this.#tables(/[\\/]tables[\\/]/);
     const exported = new Set(this.#sources.values());
@@ -124,7 +183,7 @@ export class StudyReferee {
   checkNothingIsLost(): void {
     const left = [
       ...this.#tables(/[\\/]tables(-old)?[\\/]/).map(({ poses }) => poses),
-      ...this.#world.files(".slp").map(posesIn),
+      ...this.#world.filesWithReplaced(".slp").map(posesIn),
     ];
     for (const { path, poses } of this.#before) {
       ok(
@@ -262,22 +321,24 @@ export class StudyReferee {
     const poses = posesIn(stray);
     const others = world.files(".slp").filter((path) => path !== stray).map(posesIn)
       .filter((one) => areRivals(one, poses));
-    const isLatest =
+    const isLatest = others.length === 0 ||
       Math.max(0, ...poses.edits) > Math.max(0, ...others.flatMap((one) => one.edits));
-    const offer = problems.findIndex((line) =>
-      line.replaceAll("'", "").endsWith(`--use ${shownPath(stray)}`)
-    );
     // The question names a video, and the owner knows whether the poses come from it.
-    const named = /names the video (.*), but no record/.exec(problems[offer - 1] ?? "")?.[1];
+    const pair = `  ${shownPath(stray)} with `;
+    const named = problems.find((line) => line.startsWith(pair))?.slice(pair.length);
     const mayUse = named !== undefined &&
       (world.videoAt(resolve(named)) ?? poses.video) === poses.video;
     const isWanted = mayUse && isLatest && !isSmoothed(poses) && !poses.isPartial &&
       !this.#offered.has(keyOf(poses));
     this.#offered.add(keyOf(poses));
     for (const one of isWanted ? others : [poses]) this.#rejected.add(keyOf(one));
+    const isAlone = others.length === 0 &&
+      !files.some(({ file, reason }) =>
+        file !== stray && reason === "unlinked" && isBelow(dirname(stray), file)
+      );
     return [
       isWanted
-        ? `${command} --use ${world.nameOf(stray)}`
+        ? `${command} --use ${world.nameOf(isAlone ? dirname(stray) : stray) || "."}`
         : `${command} --drop ${relative(home, stray)}`,
     ];
   }

@@ -13,9 +13,13 @@ import { dirname, join, parse, relative, sep } from "node:path";
 import type { JobId } from "../../../../lib/base/id.ts";
 import { UsageError } from "../../../../lib/base/usage_error.ts";
 import { VideoPlace } from "../../../../lib/client/local/video_place.ts";
+import { StudyState } from "../../../../lib/client/study/study_state.ts";
+import { setResultsAside } from "../../../../lib/client/study/tracking/replaced_results.ts";
+import { findTrackings } from "../../../../lib/client/study/tracking/video_trackings.ts";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
 import { newJobId } from "../../../../lib/os/random_ids.ts";
 import { taskIdIn } from "../../../../lib/protocol/job/task.ts";
+import { REPLACED_FOLDER } from "../../../../lib/sleap/runner/result_files.ts";
 import {
   type JobFacts,
   Laptop,
@@ -56,6 +60,8 @@ export class StudyWorld {
   readonly laptop: Laptop;
   /** Spells a path as a user might type it. */
   readonly #typed: (name: string) => string;
+  /** The copies that the last review has handed out. */
+  reviewed: readonly string[] = [];
   #videos = 0;
   #edits = 0;
   readonly #watch = newJobId();
@@ -78,8 +84,12 @@ export class StudyWorld {
 
   /** Returns the absolute paths of the files with this ending. By default, all that can be reached. */
   files(ending: string, top?: string): string[] {
+    return this.filesWithReplaced(ending, top).filter((path) => !path.includes(REPLACED_FOLDER));
+  }
+
+  filesWithReplaced(ending: string, top?: string): string[] {
     if (top === undefined) {
-      return [this.root, this.at("USB")].flatMap((at) => this.files(ending, at));
+      return [this.root, this.at("USB")].flatMap((at) => this.filesWithReplaced(ending, at));
     }
     const names = existsSync(top) ? readdirSync(top, { recursive: true, encoding: "utf8" }) : [];
     return names.filter((name) => name.endsWith(ending)).map((name) => join(top, name))
@@ -141,13 +151,28 @@ export class StudyWorld {
         .every(({ path }) => path !== this.at(name) && this.videoAt(path) === video);
       return isNew && this.#track(name, folder, { job: this.#watch });
     },
+    resume: (video, _, model) => this.#trackUnlessDone(video, model, false),
+    replace: (video, _, model) => this.#trackUnlessDone(video, model, true),
+    /** Other software has predicted the video. Model 1 ran on another computer, and writes no origin. */
+    foreign: (video, target, model) =>
+      savePoses(this.at(target), {
+        video: this.videoAt(this.at(video)) ?? "",
+        edits: [],
+        model,
+        path: model === 0 ? this.at(video) : `D:/rig/${parse(video).base}`,
+        origin: model === 0 ? crypto.randomUUID() : undefined,
+      }),
     stop: (video, folder) => this.#track(video, folder, { outcome: "stopped_early" }),
     "track-poses": (file, folder) => {
       const frame = ++this.#edits;
       return this.laptop.trackPoses(this.at(`${folder}/tracked${frame}`), this.at(file), frame);
     },
-    review: (folder, output) =>
-      this.laptop.review(this.at(this.#typed(folder)), this.at(this.#typed(output))),
+    review: async (folder, output) => {
+      this.reviewed = [];
+      const from = this.at(this.#typed(folder));
+      const { copies = [] } = await this.laptop.review(from, this.at(this.#typed(output)));
+      this.reviewed = copies.map(({ file }) => file);
+    },
     correct: (file, target) => this.#save(file, target, this.#withEdit),
     "add-tail": (file, target) =>
       this.#save(file, target, (poses) => ({ ...this.#withEdit(poses), hasTail: true })),
@@ -215,6 +240,24 @@ export class StudyWorld {
       { taskId: taskIdIn(job, this.#tasks.push({ job, video: content, path: this.at(video) })) };
     const all = { ...facts, ...task, isBare: true, videoPath: this.at(this.#typed(video)) };
     await this.laptop.track(stem, content, all);
+  }
+
+  /** Does what the study answers to `--resume` or `--replace`, with the results beside the video. */
+  async #trackUnlessDone(video: string, model: number, replaces: boolean): Promise<void> {
+    const { predictions: known } = this.laptop.store;
+    const folder = join(dirname(video), "predictions");
+    const stem = join(this.at(folder), parse(video).name);
+    await using study = new StudyState(known, { findsVideos: true });
+    const { all, done } = await findTrackings(study, this.at(video), { stem, output: undefined });
+    if (!replaces && done.length > 0) return;
+    for (const { predictions, replaceable, job } of replaces ? all : []) {
+      const isAnimal = job?.request.models.files[0]?.sha256 !== `model ${ARENA.model}`;
+      if (replaceable && isAnimal) await setResultsAside(predictions, replaceable);
+    }
+    let place = new VideoPlace(stem);
+    while (existsSync(place.predictions) || existsSync(place.record)) place = place.successor;
+    const facts = { model, isBare: true, videoPath: this.at(video) };
+    await this.laptop.track(place.stem, this.videoAt(this.at(video)) ?? "", facts);
   }
 
   readonly #withEdit = (poses: Poses): Poses => ({

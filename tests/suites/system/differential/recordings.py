@@ -501,7 +501,7 @@ def remove_padding(analysis: Path, times: dict[str, list[float]]) -> bool:
     with h5py.File(analysis, "a") as file:
         video = file["video_path"].asstr()[()]
         length = len(times[os.path.relpath(video)]) if isinstance(video, str) else None
-        if length is None or len(file["track_occupancy"]) <= length:
+        if length is None or len(file.get("track_occupancy", ())) <= length:
             return False
         for name in (
             "tracks",

@@ -27,6 +27,9 @@ INPUTS = re.compile(r"\.(mp4|mov|mkv|avi|png)$|^labels\.slp$", re.IGNORECASE)
 # The differences "Provenance" and "Worker settings" of the manual, and what no two runs share.
 PROVENANCE = re.compile(r"(provenance|sleap-rtc-(quality|accuracy))\.json$|(^|/)quality\.csv$")
 H5_PROVENANCE = re.compile(r"^(provenance|labels_path|@video_backend_metadata)$")
+# Our analysis files have the layout of sleap-io 0.9. A later one shares only these, if it has poses.
+H5_POSES = re.compile(r"^(tracks|\w+_scores|track_occupancy|track_names|node_names)$")
+HAS_LATER_LAYOUT = not sio.__version__.startswith("0.9.")
 NWB_PROVENANCE = re.compile(
     r"^(specifications|identifier|file_create_date|session_\w+|timestamps_reference_time)"
     r"|(object_id|/scorer|@\.specloc)$|/(timestamps|starting_time)\b"
@@ -107,6 +110,9 @@ def hdf5_lines(path: Path, ignored: re.Pattern[str]) -> Iterator[str]:
     with h5py.File(path) as file:
         visit("", file)
         file.visititems(visit)
+    if HAS_LATER_LAYOUT and path.suffix == ".h5":
+        has_poses = np.size(values.get("tracks", ())) > 0
+        values = {name: one for name, one in values.items() if has_poses and H5_POSES.match(name)}
     for name, value in values.items():
         if not ignored.search(name):
             is_numeric = np.asarray(value).dtype.kind in "biuf"

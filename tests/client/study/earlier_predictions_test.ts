@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { cp, open } from "node:fs/promises";
 import { join } from "node:path";
-import { EarlierPredictions } from "../../../lib/client/local/earlier_predictions.ts";
+import { EarlierPredictions } from "../../../lib/client/study/tracking/earlier_predictions.ts";
 import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts";
 import { describeInputs, type JobRequest } from "../../../lib/remote/run/job_request.ts";
 import { describeRequest, RequestComparison } from "../../../lib/remote/run/request_info.ts";
@@ -67,7 +67,10 @@ Deno.test("earlier predictions are checked by content", (test) =>
     );
 
     await test.step("a moved project and another batch size match, other options do not", async () => {
-      equal(await earlier.verify(predictions, requestIn(copy, { batch_size: 2 })), undefined);
+      equal(
+        (await earlier.verify(predictions, requestIn(copy, { batch_size: 2 }))).isEdited,
+        false,
+      );
       await rejects(
         earlier.verify(predictions, requestIn(day, { frames: "1", options: { tracking: true } })),
         /different options \(frames, tracking\)/,
@@ -90,7 +93,7 @@ Deno.test("earlier predictions are checked by content", (test) =>
         );
         return await earlier.verify(path, remote, () => Promise.resolve(current));
       };
-      equal(await verify("one", "one"), undefined);
+      equal((await verify("one", "one")).isEdited, false);
       await rejects(verify("one", "two"), /different video on a worker's storage .*a\.mp4/);
       await rejects(verify("one", undefined), /no worker can read now/);
       for (const current of ["one", undefined]) {
@@ -140,7 +143,7 @@ Deno.test("earlier predictions are checked by content", (test) =>
 
     await test.step("proofread predictions are kept, but another file in their place is not", async () => {
       await writePredictions(labels, predictions, [{ frame: 1, points }]);
-      match(await earlier.verify(predictions, request) ?? "", /was edited/);
+      equal((await earlier.verify(predictions, request)).isEdited, true);
       await writePredictions(join(copy, "fly.pkg.slp"), predictions, [{ frame: 0, points }]);
       await rejects(earlier.verify(predictions, request), /refers to .*copy/);
     });

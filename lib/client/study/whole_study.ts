@@ -23,15 +23,15 @@ import {
   QUALITY_NAME,
 } from "../../sleap/runner/result_files.ts";
 import type { LocalStore } from "../local/local_store.ts";
-import { combinedFrom } from "../study/core/combined_parts.ts";
-import { inputOf, scopeOf, type StudyJob, taskOf } from "../study/core/job_record.ts";
-import { COMBINED_NAME, INDEX_NAME } from "../study/core/file_names.ts";
-import type { StudyLedger } from "../study/core/ledger.ts";
-import { recordedPath } from "../study/local_paths.ts";
-import { ifPresent } from "../study/study_disk.ts";
-import { markedHome } from "../study/study_folders.ts";
-import { readStudyLedger } from "../study/study_scan.ts";
-import { StudyState } from "../study/study_state.ts";
+import { combinedFrom } from "./core/combined_parts.ts";
+import { inputOf, scopeOf, type StudyJob, taskOf } from "./core/job_record.ts";
+import { COMBINED_NAME, INDEX_NAME } from "./core/file_names.ts";
+import type { StudyLedger } from "./core/ledger.ts";
+import { recordedPath } from "./local_paths.ts";
+import { ifPresent } from "./study_disk.ts";
+import { markedHome } from "./study_folders.ts";
+import { readStudyLedger } from "./study_scan.ts";
+import { StudyState } from "./study_state.ts";
 import { pathNames } from "../view/job_names.ts";
 
 /** A study, as far as a batch's own rows do not describe it. */

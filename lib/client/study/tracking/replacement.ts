@@ -4,25 +4,25 @@
  */
 
 import { dirname, join, resolve } from "node:path";
-import { errorMessage } from "../../base/error_message.ts";
-import { Failure } from "../../base/failure.ts";
-import { pathExistsSync } from "../../os/disk/existence.ts";
-import { namesIn } from "../../os/folder_content.ts";
-import type { Manifest } from "../../protocol/job/manifest.ts";
-import { jobOfRunId } from "../../protocol/job/run.ts";
-import { parentJobId } from "../../protocol/job/task.ts";
-import type { ResultFolder } from "../../results/result_folder.ts";
-import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
+import { errorMessage } from "../../../base/error_message.ts";
+import { Failure } from "../../../base/failure.ts";
+import { pathExistsSync } from "../../../os/disk/existence.ts";
+import { namesIn } from "../../../os/folder_content.ts";
+import type { Manifest } from "../../../protocol/job/manifest.ts";
+import { jobOfRunId } from "../../../protocol/job/run.ts";
+import { parentJobId } from "../../../protocol/job/task.ts";
+import type { ResultFolder } from "../../../results/result_folder.ts";
+import { borrowResultReader } from "../../../sleap/labels/result_reader.ts";
 import {
   isPartialPredictions,
   isPredictionsFile,
   provenancePathOf,
-} from "../../sleap/runner/result_files.ts";
-import type { KnownPredictions } from "../local/known_predictions.ts";
-import { replacedFolderOf, setResultsAside } from "../local/replaced_results.ts";
-import { VideoPlace } from "../local/video_place.ts";
-import type { SubmittedTask } from "../../results/submission_record.ts";
-import { isUntouched } from "./earlier_trackings.ts";
+} from "../../../sleap/runner/result_files.ts";
+import type { KnownPredictions } from "../../local/known_predictions.ts";
+import { replacedFolderOf, setResultsAside } from "./replaced_results.ts";
+import { VideoPlace } from "../../local/video_place.ts";
+import type { SubmittedTask } from "../../../results/submission_record.ts";
+import { isReplaceable } from "./video_trackings.ts";
 
 /** Returns whether the predictions at a video's place are those that its task replaces. */
 export async function awaitsReplacement(
@@ -56,7 +56,7 @@ export async function replaceEarlier(
     const earlier = resolve(output_folder, path);
     try {
       if (pathExistsSync(earlier)) {
-        if (await hasUnrecordedNeighbour(earlier) && !await isUntouched(earlier, known)) continue;
+        if (await hasUnrecordedNeighbour(earlier) && !await isReplaceable(earlier, known)) continue;
         const staged = join(folder.files, arrived.path);
         if (earlier !== wanted && await haveOtherParts(earlier, staged)) continue;
       }

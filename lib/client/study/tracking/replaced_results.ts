@@ -1,17 +1,17 @@
 /** Sets the results that `track --replace` has replaced aside, in a hidden folder that no study reads. */
 
 import { basename, dirname, join } from "node:path";
-import type { JobId } from "../../base/id.ts";
-import { pathExistsSync } from "../../os/disk/existence.ts";
-import { taggedPath } from "../../os/disk/tagged_path.ts";
-import { parentJobId } from "../../protocol/job/task.ts";
-import { readProvenance } from "../../results/provenance.ts";
-import { hasFilesAt, moveIfAbsent } from "../../results/safe_move.ts";
+import type { JobId } from "../../../base/id.ts";
+import { pathExistsSync } from "../../../os/disk/existence.ts";
+import { taggedPath } from "../../../os/disk/tagged_path.ts";
+import { parentJobId } from "../../../protocol/job/task.ts";
+import { readProvenance } from "../../../results/provenance.ts";
+import { hasFilesAt, moveIfAbsent } from "../../../results/safe_move.ts";
 import {
   PROVENANCE_NAME,
   provenancePathOf,
   REPLACED_FOLDER,
-} from "../../sleap/runner/result_files.ts";
+} from "../../../sleap/runner/result_files.ts";
 
 /** Returns the folder that a file is set aside in. */
 export function replacedFolderOf(file: string): string {
@@ -51,11 +51,11 @@ export async function setResultsAside(predictions: string, run: JobId): Promise<
   }
 }
 
-/** Moves a quality table out of the way of the one that `job` writes. */
-export async function setTableAside(table: string, job: JobId): Promise<void> {
-  const usual = join(replacedFolderOf(table), basename(table));
+/** Moves a quality table or a proofreading copy out of the way of a new one. `tag` joins its name. */
+export async function setFileAside(file: string, tag: string): Promise<void> {
+  const usual = join(replacedFolderOf(file), basename(file));
   await Deno.mkdir(dirname(usual), { recursive: true });
   for (let number = 1;; number++) {
-    if (await moveIfAbsent(table, taggedPath(usual, `before-${job}`, number))) return;
+    if (await moveIfAbsent(file, taggedPath(usual, tag, number))) return;
   }
 }

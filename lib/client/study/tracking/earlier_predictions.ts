@@ -1,24 +1,29 @@
 /** Checks that predictions from an earlier command are the ones that a job would make now. */
 
 import { basename, dirname } from "node:path";
-import { badInput, UsageError } from "../../base/usage_error.ts";
-import { type JobRequest, type OriginalJob, packagePlace } from "../../remote/run/job_request.ts";
-import { provenancePathOf } from "../../sleap/runner/result_files.ts";
-import { readProvenance, type RequestInfo } from "../../results/provenance.ts";
+import { badInput, UsageError } from "../../../base/usage_error.ts";
+import {
+  type JobRequest,
+  type OriginalJob,
+  packagePlace,
+} from "../../../remote/run/job_request.ts";
+import { provenancePathOf } from "../../../sleap/runner/result_files.ts";
+import { readProvenance } from "../../../results/provenance.ts";
 import {
   localFiles,
+  type RecordedMethod,
   RequestComparison,
   type RequestDifference,
-} from "../../remote/run/request_info.ts";
-import { digestFile } from "../../files/transfer/file_digest.ts";
-import { FileSet } from "../../os/disk/file_set.ts";
-import { fileStampSync } from "../../os/disk/file_stamp.ts";
-import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
-import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
-import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
-import { exportCommand } from "../view/export_command.ts";
-import type { NamedModel } from "../view/job_names.ts";
-import type { KnownPrediction, KnownPredictions } from "./known_predictions.ts";
+} from "../../../remote/run/request_info.ts";
+import { digestFile } from "../../../files/transfer/file_digest.ts";
+import { FileSet } from "../../../os/disk/file_set.ts";
+import { fileStampSync } from "../../../os/disk/file_stamp.ts";
+import { ForeignLabels } from "../../../sleap/labels/foreign_labels.ts";
+import type { PredictionCount } from "../../../sleap/labels/prediction_summary.ts";
+import { LabelsRefused } from "../../../sleap/labels/training_package/refusal.ts";
+import { exportCommand } from "../../view/export_command.ts";
+import type { NamedModel } from "../../view/job_names.ts";
+import type { KnownPrediction, KnownPredictions } from "../../local/known_predictions.ts";
 
 /** How the job that has made predictions of an input differs from the one that would now. */
 interface JobChange {
@@ -42,7 +47,7 @@ export class OutdatedPredictions extends UsageError {
 /** Checks the existing predictions of one batch. */
 export class EarlierPredictions implements AsyncDisposable {
   readonly #labels = new ForeignLabels();
-  readonly #comparison = new RequestComparison();
+  readonly #comparison = new RequestComparison((path) => this.#digest(path));
   readonly #known: KnownPredictions;
 
   constructor(known: KnownPredictions) {
@@ -64,8 +69,8 @@ export class EarlierPredictions implements AsyncDisposable {
   }
 
   /**
-   * Returns `undefined` if a record proves that `request` made the file, or a note if the file was
-   * edited since, and only its record and its video are known to be right.
+   * Checks by its record that `request` has made a file. Of one that was edited since, only the record
+   * and the video are known to be right.
    *
    * @param askWorkers Returns the digest of the videos that only workers have, if any can tell.
    * @throws {OutdatedPredictions} If only its model or its options differ.
@@ -75,45 +80,29 @@ export class EarlierPredictions implements AsyncDisposable {
     predictions: string,
     request: JobRequest,
     askWorkers?: () => Promise<string | undefined>,
-  ): Promise<string | undefined> {
+  ): Promise<{ isEdited: boolean }> {
     const job: OriginalJob = request.original ?? request;
     const input = packagePlace(request);
-    const mismatch = (problem: string, advice = "Move it away, or choose another --output.") =>
-      new UsageError(
-        `${predictions} cannot be reused for ${input}: it ${problem}. ${advice}`,
-      );
-    const sha256 = await this.#fact(
-      predictions,
-      "sha256",
-      async () => (await digestFile(predictions)).sha256,
-    );
+    const mismatch = (problem: string, advice?: string) =>
+      new UsageError(refusal(predictions, input, problem, advice));
     const recordPath = provenancePathOf(predictions);
     const record = await readProvenance(recordPath);
     const info = record?.request;
     if (info === undefined) {
       throw mismatch(
         "has no provenance record, so its model and options are unknown",
-        `Put ${basename(recordPath)} back beside it, move it away, or choose another --output.`,
+        `Put ${basename(recordPath)} back beside it, move it away, or choose another --output. ` +
+          `If other software has made it, take it over with: ${
+            exportCommand(dirname(predictions))
+          }`,
       );
     }
     const difference = await this.#comparison.difference(info, job);
-    if (difference !== undefined) {
-      const advice = await this.#exportAdvice(predictions, info, job);
-      const error = mismatch(`was made ${difference.words}`, advice);
-      if (difference.part === "inputs" || difference.part === "videos") throw error;
-      const wanted = {
-        model_name: job.published?.name,
-        model_job: job.modelJob,
-        models: { files: localFiles(job).models.map((path) => ({ path })) },
-      };
-      const isOnlyExports = advice !== undefined;
-      throw new OutdatedPredictions(error.message, {
-        difference,
-        recorded: info,
-        wanted,
-        isOnlyExports,
-      });
+    if (difference?.part === "inputs" || difference?.part === "videos") {
+      throw mismatch(`was made ${difference.words}`);
     }
+    const outdated = difference && await this.changeOf(predictions, info, job);
+    if (outdated !== undefined) throw outdated;
     const { worker_videos: [remote], worker_videos_digest: recorded } = info;
     if (askWorkers && recorded === undefined) {
       throw mismatch(
@@ -130,7 +119,8 @@ export class EarlierPredictions implements AsyncDisposable {
         )
         : mismatch(`was made from a different video on a worker's storage (such as ${remote})`);
     }
-    if (record?.results.some((file) => file.sha256 === sha256)) return undefined;
+    const sha256 = await this.#digest(predictions);
+    if (record?.results.some((file) => file.sha256 === sha256)) return { isEdited: false };
     const { inputs, videos } = localFiles(job);
     const named = await this.#fact(predictions, "videos", async () => {
       const [listed = []] = await this.#labels.listVideos([predictions]);
@@ -144,25 +134,26 @@ export class EarlierPredictions implements AsyncDisposable {
     if (!named.some((video) => local.find(video) ?? known.includes(video))) {
       throw mismatch(`refers to ${named[0] ?? "no video"}`);
     }
-    return `Keeping ${predictions}, which was edited after it was downloaded`;
+    return { isEdited: true };
   }
 
-  /**
-   * Like {@linkcode verify}, but repeats its last answer if the file and `basis` are unchanged.
-   *
-   * @param basis Identifies the request's options, and the versions of its files and of the record.
-   */
-  async verifyOnce(
+  /** Returns how the model or the options of `job` differ from those that have made predictions. */
+  async changeOf(
     predictions: string,
-    basis: string | undefined,
-    request: () => JobRequest,
-  ): Promise<string | undefined> {
-    const stamp = fileStampSync(predictions);
-    const { reuse } = this.#known.get(predictions, stamp);
-    if (reuse !== undefined && reuse.basis === basis) return reuse.warning;
-    const warning = await this.verify(predictions, request());
-    if (basis !== undefined) this.#known.add(predictions, stamp, { reuse: { basis, warning } });
-    return warning;
+    recorded: RecordedMethod,
+    job: OriginalJob,
+  ): Promise<OutdatedPredictions | undefined> {
+    const difference = await this.#comparison.methodDifference(recorded, job);
+    if (difference === undefined) return undefined;
+    const advice = await this.#exportAdvice(predictions, recorded, job);
+    const wanted = {
+      model_name: job.published?.name,
+      model_job: job.modelJob,
+      models: { files: localFiles(job).models.map((path) => ({ path })) },
+    };
+    const change = { difference, recorded, wanted, isOnlyExports: advice !== undefined };
+    const message = refusal(predictions, job.packagePath, `was made ${difference.words}`, advice);
+    return new OutdatedPredictions(message, change);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -173,15 +164,19 @@ export class EarlierPredictions implements AsyncDisposable {
   /** Returns how to add formats, if they are all that the recorded job lacks. */
   async #exportAdvice(
     predictions: string,
-    info: RequestInfo,
+    info: RecordedMethod,
     job: OriginalJob,
   ): Promise<string | undefined> {
     const formats = job.spec["export"];
     if (!Array.isArray(formats)) return undefined;
     const options = { ...info.options, export: formats.toSorted() };
-    if (await this.#comparison.difference({ ...info, options }, job)) return undefined;
+    if (await this.#comparison.methodDifference({ ...info, options }, job)) return undefined;
     return "Resume with the original --export options. To export the existing predictions, run: " +
       exportCommand(dirname(predictions), formats.map(String));
+  }
+
+  #digest(path: string): Promise<string> {
+    return this.#fact(path, "sha256", async () => (await digestFile(path)).sha256);
   }
 
   async #fact<Name extends keyof KnownPrediction>(
@@ -195,4 +190,13 @@ export class EarlierPredictions implements AsyncDisposable {
       read,
     );
   }
+}
+
+function refusal(
+  predictions: string,
+  input: string,
+  problem: string,
+  advice = "Move it away, or choose another --output.",
+): string {
+  return `${predictions} cannot be reused for ${input}: it ${problem}. ${advice}`;
 }

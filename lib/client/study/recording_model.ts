@@ -1,30 +1,37 @@
 /** Finds the model that has predicted a recording. */
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { sharePoses } from "../../sleap/labels/core/pose_signature.ts";
-import { nameOf, parentOf } from "../../sleap/runner/foreign_path.ts";
 import { PROVENANCE_NAME } from "../../sleap/runner/result_files.ts";
+import { modelName } from "../view/job_names.ts";
 import {
   downloadedDigest,
   inputOf,
   type RecordedModelFile,
+  type StudyJob,
   taskOf,
-} from "../study/core/job_record.ts";
-import type { PoseRun } from "../study/core/runs.ts";
-import { ifPresent, type StudyDisk } from "../study/study_disk.ts";
-import type { RecordingRow } from "./core/table_rows.ts";
+} from "./core/job_record.ts";
+import type { PoseRun } from "./core/runs.ts";
+import type { StudyRecording } from "./core/study.ts";
+import type { Version } from "./core/verdict.ts";
+import { ifPresent, type StudyDisk } from "./study_disk.ts";
+import { locate } from "./video_search.ts";
 
 const WEIGHTS_NAME = "best.ckpt";
 
 /** The model of one recording. */
 export interface RecordingModel {
-  /** Null if existing poses were tracked. */
+  /** Null if no job has predicted it. */
   readonly name: string | null;
   readonly files: readonly RecordedModelFile[];
 }
 
-type Subject = Pick<RecordingRow, "file" | "recording">;
+/** One version of a recording. */
+interface Subject {
+  readonly file?: Version | undefined;
+  readonly recording?: StudyRecording | undefined;
+}
 
 /**
  * Returns the model of each recording.
@@ -47,10 +54,8 @@ export async function findRecordingModels<One extends Subject>(
       weights ??= await weightsByJob(disk, join(home, "models"));
       files = weights.get(job) ?? [];
     }
-    const folders = [...new Set(files.map(({ path }) => nameOf(parentOf(path))))].sort().join(
-      " + ",
-    );
-    found.set(row, { name: request?.model_name ?? (folders || job) ?? null, files });
+    const name = modelName({ ...request, models: { files } }, () => undefined);
+    found.set(row, { name: name ?? null, files });
   }
   return found;
 }
@@ -64,6 +69,21 @@ export function predictionOf({ file, recording }: Subject): PoseRun | undefined 
       ? results.some(({ sha256 }) => input && sha256 === input)
       : job !== undefined && sharePoses(sample, file.sample);
   return recording.runs.find(isSource) ?? file.run;
+}
+
+/** Returns the values of `--model` for a job's model, or `undefined` if its files have gone or changed. */
+export async function modelFolders(
+  disk: StudyDisk,
+  { models: { files } }: StudyJob["request"],
+  near: string,
+): Promise<string[] | undefined> {
+  const folders = new Set<string>();
+  for (const file of files) {
+    const place = file.fingerprint && await locate(disk, file, near);
+    if (!place) return undefined;
+    folders.add(dirname(place));
+  }
+  return folders.size > 0 ? [...folders] : undefined;
 }
 
 /** Lists each model of a study under its task and under its job. */

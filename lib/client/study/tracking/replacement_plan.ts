@@ -1,53 +1,52 @@
 /** Describes what `track --replace` will do to earlier predictions, to the user and to the download. */
 
 import { dirname, relative, resolve } from "node:path";
-import type { JobId } from "../../base/id.ts";
-import { UsageError } from "../../base/usage_error.ts";
-import { commonFolder } from "../../os/platform/paths.ts";
-import { shownPath } from "../../os/shown_path.ts";
-import { count } from "../../text/amount.ts";
-import { someNames } from "../../text/name_list.ts";
-import type { EarlierTracking } from "../follow/earlier_trackings.ts";
-import type { OutdatedPredictions } from "../local/earlier_predictions.ts";
-import { replacedFolderOf } from "../local/replaced_results.ts";
-import { modelName, type NamedTraining } from "../view/job_names.ts";
-import type { SubmittedTask } from "../../results/submission_record.ts";
+import type { JobId } from "../../../base/id.ts";
+import { UsageError } from "../../../base/usage_error.ts";
+import { commonFolder } from "../../../os/platform/paths.ts";
+import { shownPath } from "../../../os/shown_path.ts";
+import { count } from "../../../text/amount.ts";
+import { someNames } from "../../../text/name_list.ts";
+import type { Tracking } from "../core/trackings.ts";
+import type { OutdatedPredictions } from "./earlier_predictions.ts";
+import { replacedFolderOf } from "./replaced_results.ts";
+import { modelName, type NamedTraining } from "../../view/job_names.ts";
+import type { SubmittedTask } from "../../../results/submission_record.ts";
 
 /** A video that is tracked again. */
 interface TrackedAgain {
   readonly file: string;
-  readonly trackings?: readonly EarlierTracking[] | undefined;
+  readonly trackings?: readonly Tracking[] | undefined;
 }
 
 /** Returns what a submission records, so that any later download can set the same files aside. */
 export function replacementFields(
-  trackings: readonly EarlierTracking[] | undefined,
+  trackings: readonly Tracking[] | undefined,
   outputFolder: string,
 ): Pick<SubmittedTask, "replaces"> {
   if (trackings === undefined || trackings.length === 0) return {};
-  const replaces = trackings.filter((one) => one.type === "untouched")
-    .map(({ predictions, run }) => ({ path: relative(outputFolder, predictions), run }));
+  const replaces = trackings.flatMap(({ predictions, replaceable: run }) =>
+    run ? { path: relative(outputFolder, predictions), run } : []
+  );
   return { replaces };
 }
 
 /** Returns whether an earlier task's download sets all that a new one's would aside. */
 export function replacesAll(
   { replaces = [] }: SubmittedTask,
-  trackings: readonly EarlierTracking[],
+  trackings: readonly Tracking[],
 ): boolean {
-  return trackings.every((one) =>
-    one.type === "kept" || replaces.some(({ run }) => run === one.run)
+  return trackings.every(({ replaceable }) =>
+    replaceable === undefined || replaces.some(({ run }) => run === replaceable)
   );
 }
 
 /** Returns the sentences that say which predictions move, where to, and which stay. */
 export function replacementNotes(videos: readonly TrackedAgain[], isDryRun: boolean): string[] {
-  const having = (type: EarlierTracking["type"]) =>
-    videos.filter(({ trackings }) => trackings?.some((one) => one.type === type));
-  const moved = having("untouched");
-  const kept = having("kept");
+  const moved = videos.filter(({ trackings }) => trackings?.some((one) => one.replaceable));
+  const kept = videos.filter(({ trackings }) => trackings?.some((one) => !one.replaceable));
   const folders = new Set(
-    moved.flatMap(({ trackings = [] }) => trackings).filter(({ type }) => type === "untouched")
+    moved.flatMap(({ trackings = [] }) => trackings).filter((one) => one.replaceable)
       .map(({ predictions }) => shownPath(replacedFolderOf(predictions))),
   );
   const notes: string[] = [];
@@ -71,6 +70,8 @@ export function outdatedRefusal(
   outdated: ReadonlyMap<{ readonly file: string }, OutdatedPredictions>,
   trainingOf: (id: JobId) => NamedTraining | undefined,
 ): UsageError {
+  const lacksExports = outdated.values().find(({ change }) => change.isOnlyExports);
+  if (lacksExports !== undefined) return lacksExports;
   const folder = commonFolder([...outdated.keys()].map(({ file }) => dirname(resolve(file))));
   const shown = folder && shownPath(folder);
   const where = shown === undefined || shown === "." ? "" : ` in ${shown}`;

@@ -4,18 +4,19 @@ import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
 import { existsSync, readdirSync, renameSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
-import { findEarlierTrackings } from "../../../lib/client/follow/earlier_trackings.ts";
-import { replaceEarlier } from "../../../lib/client/follow/replacement.ts";
+import { StudyState } from "../../../lib/client/study/study_state.ts";
+import { findTrackings } from "../../../lib/client/study/tracking/video_trackings.ts";
+import { replaceEarlier } from "../../../lib/client/study/tracking/replacement.ts";
 import { VideoFolder } from "../../../lib/client/follow/video_folder.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
-import { replacementFields } from "../../../lib/client/submit/replacement_plan.ts";
+import { replacementFields } from "../../../lib/client/study/tracking/replacement_plan.ts";
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { newJobId } from "../../../lib/os/random_ids.ts";
 import { readProvenance } from "../../../lib/results/provenance.ts";
 import { hasFilesAt } from "../../../lib/results/safe_move.ts";
 import { withFolder } from "../../support/condition.ts";
-import { edit, Laptop, posesIn, savePoses, tableIn, write } from "../study/study_scene.ts";
+import { edit, Laptop, posesIn, savePoses, tableIn, write } from "./study_scene.ts";
 
 const FIRST = "day1/predictions/a.predictions.slp";
 const REPLACED = "day1/predictions/.replaced";
@@ -29,10 +30,10 @@ function studyIn(folder: string) {
     laptop.track(stem, "a", { videoPath, model, part });
   /** Submits as a batch does, and returns the download of its results. */
   const submit = async (model: number, place = usual) => {
-    const destinations = [{ folder: at("day1/predictions"), parent: at("day1") }];
     const known = laptop.store.predictions;
-    const found = await findEarlierTrackings(destinations, known, new AbortController().signal);
-    const trackings = found.get(videoPath) ?? [];
+    await using state = new StudyState(known, { findsVideos: true });
+    const destination = { stem: usual.stem, output: undefined };
+    const { all: trackings } = await findTrackings(state, videoPath, destination);
     const entry = {
       id: newJobId(),
       name: videoPath,
@@ -52,7 +53,11 @@ function studyIn(folder: string) {
       await setAside();
       await track(place.stem, model);
     };
-    return { types: trackings.map(({ type }) => type), setAside, download };
+    return {
+      types: trackings.map((one) => one.replaceable ? "untouched" : "kept"),
+      setAside,
+      download,
+    };
   };
   const run = (options?: ExportOptions) => laptop.tables(at("."), options);
   /** Returns the model and the edits of the table, after an export that asks nothing. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { JobQuality } from "../../../lib/client/tasks/job_quality.ts";
-import { saveStudy } from "../../../lib/client/tasks/study_videos.ts";
+import { saveStudy } from "../../../lib/client/study/study_videos.ts";
 import { submissionHeaderSchema } from "../../../lib/results/submission_record.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import { newJobId } from "../../../lib/os/random_ids.ts";

@@ -12,10 +12,10 @@ import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { isQualityFile } from "../../sleap/runner/result_files.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { exportedInput, exportPathsIn, type ExportPlace } from "../local/export_place.ts";
-import { counts } from "../study/core/recording_state.ts";
-import { copiesListedIn } from "../study/folder_records.ts";
-import { ifPresent } from "../study/study_disk.ts";
-import type { StudyState } from "../study/study_state.ts";
+import { counts } from "./core/recording_state.ts";
+import { copiesListedIn } from "./folder_records.ts";
+import { ifPresent } from "./study_disk.ts";
+import type { StudyState } from "./study_state.ts";
 import { exportCommand } from "../view/export_command.ts";
 
 /**
