@@ -6,6 +6,7 @@
 import { isJobId } from "../../base/id.ts";
 import type { ReadResult } from "../../base/read_result.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { PoseOutline } from "../../sleap/labels/core/pose_outline.ts";
 import { isPoseFile, recordingName } from "./core/file_names.ts";
@@ -74,6 +75,7 @@ export async function readPoseFiles(
   const origins = new Set([...index.origins, ...outlines.values().map((one) => one?.origin ?? "")]);
   const rivals = new Set(index.contested);
   const pairing = new VideoPairing(disk, records.folders);
+  const results: { path: string; outline: PoseOutline; videos: string[]; isKnown: boolean }[] = [];
   for (const [path, outline] of loose) {
     const videos = await read(path, disk.videoFiles(path));
     if (videos === undefined) continue;
@@ -81,12 +83,14 @@ export async function readPoseFiles(
     const isKnown = outline.origin !== null && origins.has(outline.origin);
     const hasPoses = outline.hasPredictions || outline.hasLabels && index.takesLabels;
     const isResult = hasPoses && !outline.isSparse && videos.length === 1 && !isPoseFile(first);
-    if (!isKnown && !isResult && !index.recorded.has(path)) {
-      found.labels.set(path, videos);
-      continue;
-    }
-    // Each has a thread of its own, and the disk remembers both.
-    await Promise.all([disk.signature(path), disk.sha256(path)]);
+    if (isKnown || isResult || index.recorded.has(path)) {
+      results.push({ path, outline, videos, isKnown });
+    } else found.labels.set(path, videos);
+  }
+  // These take most of the time. They run on several threads, and the disk remembers them.
+  await mapInGroups(results, ({ path }) => Promise.all([disk.signature(path), disk.sha256(path)]));
+  for (const { path, outline, videos, isKnown } of results) {
+    const [first = path] = videos;
     const signature = await read(path, disk.signature(path));
     const sha256 = signature && await read(path, disk.sha256(path));
     if (signature?.isSelection) found.labels.set(path, videos);

@@ -27,6 +27,7 @@ import type { StudyJob } from "./core/job_record.ts";
 import type { Unreadable } from "./core/scan.ts";
 import { folderRecordSchema } from "./core/study_records.ts";
 import { DiskAccess } from "./disk_access.ts";
+import { ReaderPool } from "./reader_pool.ts";
 
 const RECORD_BYTES_MAX = 256 * 1024 ** 2;
 /** Reads in one turn of the event loop. Higher: a slow disk delays other work for longer. */
@@ -69,11 +70,11 @@ export function faultOf(path: string, result: Unknown): Unreadable {
  */
 export class StudyDisk implements AsyncDisposable {
   readonly known: KnownPredictions;
+  readonly readers = new ReaderPool();
   readonly #access = new DiskAccess();
   readonly #signal: AbortSignal | undefined;
   readonly #busy: ReadonlySet<string> | undefined;
   readonly #jobs = new Map<string, Read<StudyJob>>();
-  #reader: Promise<ResultReader> | undefined;
   #reads = 0;
 
   /** `busy` has the files that could not be replaced or removed. Their content may be about to change. */
@@ -113,7 +114,7 @@ export class StudyDisk implements AsyncDisposable {
   );
   readonly videoLengths = memoized((path: string) =>
     this.#cached(path, "lengths", async () => {
-      const shapes = await (await this.labels()).readShapes(path, undefined);
+      const shapes = await this.readers.use((labels) => labels.readShapes(path, undefined));
       return shapes.flatMap(({ frames }) => frames ?? []);
     })
   );
@@ -186,7 +187,7 @@ export class StudyDisk implements AsyncDisposable {
     return await this.#readFile(path, async (info) => {
       const { differences } = this.known.get(path, stampOf(info));
       const found = differences?.[digest.value] ??
-        await (await this.labels()).poseDifference(path, other);
+        await this.readers.use((labels) => labels.poseDifference(path, other));
       this.known.add(path, stampOf(info), {
         differences: { ...differences, [digest.value]: found },
       });
@@ -218,16 +219,9 @@ export class StudyDisk implements AsyncDisposable {
     return new Map([...files, ...folders].map((name) => [spellingKey(name), name]));
   });
 
-  /** An unchanged study needs no reader, and loading one takes as long as checking a hundred videos. */
-  async labels(): Promise<Labels> {
-    this.#reader ??= import("../../sleap/labels/result_reader.ts")
-      .then((module) => module.borrowResultReader());
-    return (await this.#reader).labels;
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     this.known.save();
-    await (await this.#reader)?.[Symbol.asyncDispose]();
+    await this.readers[Symbol.asyncDispose]();
   }
 
   async #readFolder<Value>(path: string, read: (path: string) => Promise<Value>): Read<Value> {
@@ -273,7 +267,7 @@ export class StudyDisk implements AsyncDisposable {
   ): Read<CachedFact<Name>> {
     return this.#cached(path, name, async () => {
       await requireWhole(path);
-      return await read(await this.labels());
+      return await this.readers.use(read);
     });
   }
 }

@@ -13,7 +13,7 @@ import type { RefusedChoice } from "./core/answers.ts";
 import type { Stray } from "./core/open_questions.ts";
 import { dropCommand, widestDroppable } from "./drop_advice.ts";
 
-/** Unreadable paths that are listed. `--verbose` has all. */
+/** Paths that are listed as unreadable, or to be dropped. `--verbose` has all. */
 const LISTED_MAX = 5;
 const RELINK = "Put its video back, or open it in SLEAP, select the video, and save.";
 
@@ -40,7 +40,7 @@ export function strayLines(strays: readonly Stray[], study: DecidedStudy): strin
   const { file, outlier: { reason, mayConfirm, video } } = first;
   const paths = strays.map(({ file }) => file.path);
   const names = someNames(paths.map(shownPath));
-  const drop = `  ${dropCommand(study, widestDroppable(paths, study))}`;
+  const drop = `  ${dropCommand(study, widestDroppable(paths, study).slice(0, LISTED_MAX))}`;
   if (reason === "partial") {
     return [
       `The results of a stopped job get no table, but were edited in ${names}. Merge the ` +

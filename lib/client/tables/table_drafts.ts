@@ -9,6 +9,7 @@ import { onAbort } from "../../os/deadline.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
 import { unknownAfter } from "../../os/disk/probe.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import type { PhaseCount } from "../../protocol/job/progress.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { missingTable, NO_FRAMES } from "../../sleap/labels/tables/core/table_result.ts";
@@ -16,6 +17,7 @@ import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { isTableFormat, type TableFormat } from "../../sleap/runner/prediction_export.ts";
 import { ProgressMeter } from "../../sleap/runner/progress_meter.ts";
 import type { DecidedStudy } from "../study/core/study.ts";
+import { READERS } from "../study/reader_pool.ts";
 import { ifPresent, type StudyDisk } from "../study/study_disk.ts";
 import type { PlannedRow, Stock, TableSource } from "./core/export_plan.ts";
 import { isReady, type ReadyRow } from "./core/table_rows.ts";
@@ -64,35 +66,37 @@ export class TableDrafts {
     disk: StudyDisk,
     home: string,
   ): Promise<number> {
-    const { borrowResultReader } = await import("../../sleap/labels/result_reader.ts");
-    const first = await disk.labels();
-    // Its thread starts only if a recording needs both formats, and then writes the quicker one.
-    await using second = borrowResultReader("second format");
     const { show } = this.#context;
     const endMs = performance.now() + WRITING_MS;
     let left = rows.length;
     using progress = new DisposableStack();
     progress.defer(() => show(ALL_TABLES, undefined));
-    for (const row of rows) {
-      const done = this.#done++;
-      const all = { phase: "exporting", done, total: done + left, unit: "videos" } as const;
-      if (all.total > 1) show(ALL_TABLES, this.#meter.take(all, systemClock.now()));
-      const outcomes = await Promise.allSettled(
-        row.toWrite.map((format, at, { length }) =>
-          this.#writeOne(row, format, { home, labels: at === length - 1 ? first : second.labels })
-        ),
-      );
-      // A proofreader may have saved meanwhile, and the table could then have the poses of either version.
-      const isUnchanged = await disk.isUnchanged(row.file.path);
-      for (const [at, format] of row.toWrite.entries()) {
-        const outcome = outcomes[at];
-        if (outcome?.status === "rejected") throw outcome.reason;
-        if (outcome && isUnchanged) this.#drafts.set(keyOf(row, format), outcome.value);
+    const open = rows.values();
+    const writers = Array.from({ length: READERS }, async () => {
+      for (const row of open) {
+        const done = this.#done;
+        const all = { phase: "exporting", done, total: done + left, unit: "videos" } as const;
+        if (all.total > 1) show(ALL_TABLES, this.#meter.take(all, systemClock.now()));
+        await this.#writeRow(row, disk, home);
+        this.#done++;
+        left--;
+        if (performance.now() > endMs) break;
       }
-      left--;
-      if (performance.now() > endMs) break;
+    });
+    for (const outcome of await Promise.allSettled(writers)) {
+      if (outcome.status === "rejected") throw outcome.reason;
     }
     return left;
+  }
+
+  async #writeRow(row: PlannedRow & ReadyRow, disk: StudyDisk, home: string): Promise<void> {
+    const drafts = await mapInGroups(row.toWrite, async (format) => ({
+      key: keyOf(row, format),
+      draft: await disk.readers.use((labels) => this.#writeOne(row, format, { home, labels })),
+    }));
+    // A proofreader may have saved meanwhile, and the table could then have the poses of either version.
+    if (!await disk.isUnchanged(row.file.path)) return;
+    for (const { key, draft } of drafts) this.#drafts.set(key, draft);
   }
 
   async #writeOne(
