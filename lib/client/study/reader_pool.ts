@@ -1,12 +1,11 @@
-/** Spreads the reading of a study's pose files over a few threads. */
+/** Spreads the reading of a study's pose files over threads. */
 
-import { availableParallelism } from "node:os";
 import type { ResultReader } from "../../sleap/labels/result_reader.ts";
 
 type Labels = ResultReader["labels"];
 
-/** Each takes about 70 MB. Higher: a large study is exported sooner on many cores. */
-export const READERS = Math.min(3, Math.max(2, availableParallelism()));
+/** Higher: a large study is exported sooner on many cores, but each reader takes about 100 MB. */
+export const READERS = 2;
 
 /** A thread starts only once the earlier ones are all busy. An unchanged study needs none. */
 export class ReaderPool implements AsyncDisposable {
