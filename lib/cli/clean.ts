@@ -59,7 +59,9 @@ export const cleanCommand = defineCommand({
       explainDiskError,
     );
     const entries = [...usage.values()].flat();
-    if (!dryRun) { for (const { remove } of entries) await remove?.().catch(explainDiskError); }
+    if (!dryRun) {
+      for (const { remove } of entries) await remove?.().catch(explainDiskError);
+    }
     const folders = await Promise.all([...usage].map((pair) => summarize(...pair)));
     const totals = totalBytes(entries);
     if (json) io.out(jsonText({ dry_run: dryRun, ...totals, folders } satisfies CleanJson));

@@ -16,7 +16,7 @@ import { TORCH_BUILDS } from "../worker/core/torch_build.ts";
 import { planTrainer } from "../worker/install/trainer_plan.ts";
 import { isTrainerInUse, TrainerStore } from "../worker/install/trainer_store.ts";
 import { type ManagedTrainer, managedTrainers } from "../worker/trainer/managed_trainers.ts";
-import { findProgram } from "../worker/trainer/trainer_search.ts";
+import { findProgram } from "../sleap/programs/trainer_search.ts";
 import { installedPackage } from "../worker/trainer/trainer_version.ts";
 import { defineCommand } from "./command/command.ts";
 import { installedText, runInstallation } from "./option/trainer_offer.ts";

@@ -8,8 +8,8 @@ import { selfCommand } from "../os/self_command.ts";
 import ENTRY from "../sleap/python/sleap_rtc_gui.py" with { type: "text" };
 import JOBS from "../sleap/python/sleap_rtc_gui_jobs.py" with { type: "text" };
 import WINDOW from "../sleap/python/sleap_rtc_gui_window.py" with { type: "text" };
-import { pythonOf } from "../worker/trainer/trainer_python.ts";
-import { findPrograms } from "../worker/trainer/trainer_search.ts";
+import { pythonOf } from "../sleap/programs/trainer_python.ts";
+import { findPrograms } from "../sleap/programs/trainer_search.ts";
 
 const ENTRY_NAME = "sleap_rtc_gui.py";
 const FILES = {

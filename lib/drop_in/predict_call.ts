@@ -15,7 +15,7 @@ import { translateTrackOptions } from "../planning/track_translation.ts";
 import { prepareTracking, type TrackingOptions } from "../planning/tracking_request.ts";
 import { modelFilesOf } from "../planning/training_models.ts";
 import { selectModels } from "../sleap/labels/model_folder.ts";
-import { readVideos } from "../sleap/labels/training_package/video_list.ts";
+import { readVideos } from "../sleap/labels/slp/video_list.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";
 import type { FlagSpelling } from "../sleap/runner/option_group.ts";
 import { ACCURACY_NAME, QUALITY_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";

@@ -9,7 +9,7 @@ import type { PathMap } from "../protocol/job/mount.ts";
 import { type ClickLine, readClickLine } from "../planning/click_line.ts";
 import { readConfig } from "../planning/config_option.ts";
 import { asUsageError } from "../planning/input_option.ts";
-import { readVideos } from "../sleap/labels/training_package/video_list.ts";
+import { readVideos } from "../sleap/labels/slp/video_list.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";
 import { DEVICE_OPTIONS } from "./sleap_track_line.ts";
 import { openTrainingProfile } from "./training_profile.ts";

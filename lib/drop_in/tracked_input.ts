@@ -7,8 +7,8 @@ import type { TrackedInput } from "../planning/track_translation.ts";
 import type { TrackingOptions } from "../planning/tracking_request.ts";
 import { modelFilesOf } from "../planning/training_models.ts";
 import { selectModels } from "../sleap/labels/model_folder.ts";
-import { isLabels } from "../sleap/labels/training_package/signature.ts";
-import { readVideos } from "../sleap/labels/training_package/video_list.ts";
+import { isLabels } from "../sleap/labels/slp/signature.ts";
+import { readVideos } from "../sleap/labels/slp/video_list.ts";
 
 /** @throws {UsageError} If a model or the labels cannot be read. */
 export function readTrackedInput(flags: TrackingOptions): Promise<TrackedInput> {

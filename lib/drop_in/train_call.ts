@@ -19,7 +19,7 @@ import { type TrainingOptions } from "../planning/training_inputs.ts";
 import { prepareTraining } from "../planning/training_request.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
 import { editYaml, readYaml } from "../sleap/config/yaml_text.ts";
-import { readVideos } from "../sleap/labels/training_package/video_list.ts";
+import { readVideos } from "../sleap/labels/slp/video_list.ts";
 import { viewerPortsSchema } from "./loss_viewer.ts";
 import type { TrainerCall } from "./trainer_call.ts";
 

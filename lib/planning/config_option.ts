@@ -19,8 +19,8 @@ import { editYaml, readYaml, valueAt } from "../sleap/config/yaml_text.ts";
 import { videoColours } from "../sleap/labels/data_set/video_origin.ts";
 import type { InputBundle, InputFile } from "../sleap/labels/input_bundle.ts";
 import type { PackageDetails } from "../sleap/labels/training_package.ts";
-import { LabelTable } from "../sleap/labels/training_package/label_table.ts";
-import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
+import { LabelTable } from "../sleap/labels/slp/label_table.ts";
+import { withLabelsFile } from "../sleap/labels/slp/labels_file.ts";
 import { CONFIG_BYTES_MAX, MODELS_MAX } from "../sleap/runner/sleap_nn_job.ts";
 import {
   type ConfiguredFile,

@@ -20,8 +20,8 @@ import {
   labelledFrames,
 } from "../sleap/labels/data_set/labelled_frames.ts";
 import type { InputFile } from "../sleap/labels/input_bundle.ts";
-import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
-import { isLabels } from "../sleap/labels/training_package/signature.ts";
+import { withLabelsFile } from "../sleap/labels/slp/labels_file.ts";
+import { isLabels } from "../sleap/labels/slp/signature.ts";
 import { transferName } from "../sleap/labels/transfer_name.ts";
 import type { LocalSearch } from "../sleap/labels/videos/local_videos.ts";
 import { trainingSplit } from "./frame_selection.ts";

@@ -6,7 +6,7 @@ import { badInput } from "../base/usage_error.ts";
 import { MISNAMED_ADVICE } from "../os/misnamed_file.ts";
 import { pathKey } from "../os/platform/paths.ts";
 import { isReadableVideo, videoConversion } from "../sleap/labels/conversion_advice.ts";
-import { LabelsRefused, PackageRefused } from "../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused, PackageRefused } from "../sleap/labels/slp/refusal.ts";
 import { readTiffLayout } from "../sleap/labels/videos/tiff_layout.ts";
 import { isPredictionsFile } from "../sleap/runner/result_files.ts";
 import { FOLDER_VIDEO, type FolderContents, readFolderContents } from "./folder_contents.ts";

@@ -30,7 +30,7 @@ export async function checkVideoFrames(video: string, frames: string): Promise<s
  * @throws {UsageError} If the labels lack a selected frame of one of their videos.
  */
 export async function requireListedFrames(labels: string, frames: string): Promise<void> {
-  const { findUnlistedFrames } = await import("../sleap/labels/training_package/listed_frames.ts");
+  const { findUnlistedFrames } = await import("../sleap/labels/slp/listed_frames.ts");
   const found = await findUnlistedFrames(labels, frameRanges(frames));
   if (found === undefined) return;
   throw badInput(

@@ -4,16 +4,17 @@
  */
 
 import { join, resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
 import { formatDuration } from "../base/time.ts";
 import { onDeadline } from "../os/deadline.ts";
 import { explainStartError } from "../os/executable.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { type GroupLeader, signalGroup, startGroup } from "../os/platform/process_group.ts";
-import { relinkVideos } from "../sleap/labels/training_package/video_list.ts";
+import { relinkVideos } from "../sleap/labels/slp/video_list.ts";
 import EMBED_FRAMES from "../sleap/python/embed_frames.py" with { type: "text" };
 import { FailureLine } from "../sleap/runner/failure_line.ts";
-import { TrainerOutput } from "../worker/trainer/trainer_output.ts";
-import { findPrograms } from "../worker/trainer/trainer_search.ts";
+import { findPrograms } from "../sleap/programs/trainer_search.ts";
 
 /** How to find a Python with sleap-io. Installing only sleap-io provides the `sio` command. */
 const PYTHON = {
@@ -98,8 +99,10 @@ async function run(
   }
   using deadline = onDeadline(limitMs, signal, () => signalGroup(child.pid, "SIGKILL"));
   const lastError = new FailureLine();
-  const output = new TrainerOutput(child.stderr, ({ text }) => lastError.push(text));
-  const [{ code }] = await Promise.all([child.status, output.read()]);
+  for await (const line of createInterface(Readable.from(child.stderr, { objectMode: false }))) {
+    lastError.push(line);
+  }
+  const { code } = await child.status;
   if (deadline.isLate) return { code, lastError: `timed out after ${formatDuration(limitMs)}` };
   return { code, lastError: lastError.text || `exit code ${code}` };
 }

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { kindTraits } from "../protocol/job/job_kind.ts";
 import { settingsIn } from "../sleap/config/legacy_config.ts";
 import { VALIDATION_FRACTION } from "../sleap/config/saved_training.ts";
-import type { VideoUsage } from "../sleap/labels/training_package/video_usage.ts";
+import type { VideoUsage } from "../sleap/labels/slp/video_usage.ts";
 import { exportsRead, rendersVideo } from "../sleap/runner/prediction_export.ts";
 import { predictionShape } from "../sleap/runner/tracking_option.ts";
 import type { EmbeddedFrames } from "./frame_embedding.ts";

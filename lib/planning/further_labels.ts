@@ -8,8 +8,8 @@ import { badInput, UsageError } from "../base/usage_error.ts";
 import type { InputFile } from "../sleap/labels/input_bundle.ts";
 import { type Corrections, readCorrections } from "../sleap/labels/review/corrected_review.ts";
 import { inspectPackage, type PackageDetails } from "../sleap/labels/training_package.ts";
-import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
-import { skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
+import { withLabelsFile } from "../sleap/labels/slp/labels_file.ts";
+import { skeletonEdges } from "../sleap/labels/slp/skeleton_list.ts";
 import { transferName } from "../sleap/labels/transfer_name.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";
 

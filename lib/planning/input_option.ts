@@ -17,7 +17,7 @@ import {
   InputRefused,
   type UnpackedArchive,
 } from "../sleap/labels/input_bundle.ts";
-import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../sleap/labels/slp/refusal.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import type { JobVideos } from "./job_videos.ts";
 import type { TrainedModels } from "./result_place.ts";

@@ -43,7 +43,7 @@ export async function withTrainerNeed(job: PreparedJob): Promise<PreparedJob> {
 async function format3Needs(job: PreparedJob): Promise<(TrainerNeed | undefined)[]> {
   const needs: (TrainerNeed | undefined)[] = [];
   for (const { path, local } of await labelsAmong(job.spec, inputFiles(job))) {
-    const { surveyFormat } = await import("../sleap/labels/training_package/format_loss.ts");
+    const { surveyFormat } = await import("../sleap/labels/slp/format_loss.ts");
     const survey = await surveyFormat(local, labelsUse(job.spec));
     if (survey !== undefined) needs.push(labelsNeed(path, survey));
   }

@@ -7,7 +7,7 @@ import { shownPath } from "../os/shown_path.ts";
 import { MAPS_MAX, type PathMap } from "../protocol/job/mount.ts";
 import { isReadableVideo, videoConversion } from "../sleap/labels/conversion_advice.ts";
 import { type InputBundle, type InputFile, InputRefused } from "../sleap/labels/input_bundle.ts";
-import { isLabels } from "../sleap/labels/training_package/signature.ts";
+import { isLabels } from "../sleap/labels/slp/signature.ts";
 import { acceptingMaps, isGuessed } from "../sleap/labels/videos/accepting_maps.ts";
 import type { LocalReference, LocalSearch } from "../sleap/labels/videos/local_videos.ts";
 import { mapOptions } from "../sleap/labels/videos/map_options.ts";
@@ -175,7 +175,7 @@ async function listVideos(uses: readonly UsedLabels[]): Promise<Omit<JobVideo, "
     const labels = group[0]?.input;
     // Avoid loading HDF5 for a plain video.
     if (labels === undefined || !await isLabels(labels.local)) continue;
-    const { readVideoUsage } = await import("../sleap/labels/training_package/video_usage.ts");
+    const { readVideoUsage } = await import("../sleap/labels/slp/video_usage.ts");
     const videos = await readVideoUsage(labels.local);
     const selection = combineSelections(group.map(({ selection }) => selection), videos);
     const labelsPath = resolve(labels.local);

@@ -6,10 +6,10 @@
 import { badInput } from "../base/usage_error.ts";
 import { classesKey } from "../sleap/config/derived_values.ts";
 import { treeFault } from "../sleap/labels/core/skeleton_tree.ts";
-import { findCrowdedFrame } from "../sleap/labels/training_package/crowded_frame.ts";
-import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
-import { skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
-import { usedTrackNames } from "../sleap/labels/training_package/used_tracks.ts";
+import { findCrowdedFrame } from "../sleap/labels/slp/crowded_frame.ts";
+import { withLabelsFile } from "../sleap/labels/slp/labels_file.ts";
+import { skeletonEdges } from "../sleap/labels/slp/skeleton_list.ts";
+import { usedTrackNames } from "../sleap/labels/slp/used_tracks.ts";
 import { someNames } from "../text/name_list.ts";
 import { edgeNames, type LabelsInfo } from "./further_labels.ts";
 

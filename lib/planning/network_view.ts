@@ -1,8 +1,8 @@
 /** Warns if a training's networks see less of a frame than an animal covers. */
 
 import { type AnimalSize, viewWarnings } from "../sleap/config/receptive_field.ts";
-import { animalSizes } from "../sleap/labels/training_package/animal_size.ts";
-import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
+import { animalSizes } from "../sleap/labels/slp/animal_size.ts";
+import { withLabelsFile } from "../sleap/labels/slp/labels_file.ts";
 import type { ConfigSource } from "./config_option.ts";
 
 /** The keys that change what a network sees. */

@@ -2,8 +2,8 @@
 
 import { pathKind } from "../os/folder_content.ts";
 import { readModelOutput, type TrainedModelFolder } from "../sleap/labels/model_folder.ts";
-import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
-import { isLabels } from "../sleap/labels/training_package/signature.ts";
+import { LabelsRefused } from "../sleap/labels/slp/refusal.ts";
+import { isLabels } from "../sleap/labels/slp/signature.ts";
 import type { PredictionFacts } from "../sleap/runner/ignored_option.ts";
 import { givenAmong, type GivenOptions } from "../sleap/runner/option_group.ts";
 import type { Detection } from "../sleap/runner/tracker_fault.ts";
@@ -91,8 +91,8 @@ async function existingKinds(
   const unknown: Detection[] = [...poseKinds(), "masks"];
   const isNeeded = others.length === 0 && givenAmong(options, DETECTION_OPTIONS).length > 0;
   if (!isNeeded || await pathKind(file) !== "file" || !await isLabels(file)) return unknown;
-  const { withLabelsFile } = await import("../sleap/labels/training_package/labels_file.ts");
-  const { skeletonsOf } = await import("../sleap/labels/training_package/skeleton_list.ts");
+  const { withLabelsFile } = await import("../sleap/labels/slp/labels_file.ts");
+  const { skeletonsOf } = await import("../sleap/labels/slp/skeleton_list.ts");
   try {
     return await withLabelsFile(file, "r", (labels) => {
       if (labels.keys().includes("masks")) return unknown;

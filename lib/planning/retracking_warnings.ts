@@ -2,7 +2,7 @@
 
 import type { UserNote } from "../base/note.ts";
 import { shellWord } from "../os/shell_word.ts";
-import { isLabels } from "../sleap/labels/training_package/signature.ts";
+import { isLabels } from "../sleap/labels/slp/signature.ts";
 import { trackingSchema } from "../sleap/runner/sleap_nn_job.ts";
 import type { SentJob } from "./input_option.ts";
 
@@ -13,7 +13,7 @@ export async function retrackingWarnings(
 ): Promise<UserNote[]> {
   const job = /\.slp$/i.test(packagePath) ? trackingSchema.safeParse(spec).data : undefined;
   if (job?.options?.["tracking"] !== true || !await isLabels(packagePath)) return [];
-  const { readProofreading } = await import("../sleap/labels/training_package/proofreading.ts");
+  const { readProofreading } = await import("../sleap/labels/slp/proofreading.ts");
   const { hasTracks, hasLabels } = await readProofreading(packagePath);
   const flags = (job.export ?? ["csv"]).map((format) => `--export ${format}`).join(" ");
   const isPartial = job.models.length === 0 && (job.frames ?? job.video_index) !== undefined;

@@ -6,7 +6,7 @@ import { matcherOf } from "../sleap/labels/data_set/core/learnt_frames.ts";
 import { PictureIndex } from "../sleap/labels/data_set/core/picture_index.ts";
 import { withPictures } from "../sleap/labels/data_set/frame_pictures.ts";
 import { readSavedFrames } from "../sleap/labels/data_set/saved_split.ts";
-import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../sleap/labels/slp/refusal.ts";
 import type { LocalSearch } from "../sleap/labels/videos/local_videos.ts";
 import type { TrackingRequest } from "../sleap/runner/sleap_nn_job.ts";
 import { readLineage } from "./model_start.ts";

@@ -2,7 +2,7 @@
 
 import { badInput } from "../base/usage_error.ts";
 import { labelledFrames } from "../sleap/labels/data_set/labelled_frames.ts";
-import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
+import { withLabelsFile } from "../sleap/labels/slp/labels_file.ts";
 import type { JobVideo } from "./job_videos.ts";
 
 /** @throws {UsageError} If a video on this computer ends before one of its labelled frames. */

@@ -3,8 +3,8 @@
 import { badInput } from "../base/usage_error.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";
 import type { PackageDetails } from "../sleap/labels/training_package.ts";
-import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
-import { skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
+import { withLabelsFile } from "../sleap/labels/slp/labels_file.ts";
+import { skeletonEdges } from "../sleap/labels/slp/skeleton_list.ts";
 import type { ConfigSource, ResumedModel } from "./config_option.ts";
 import { earlierModelOf } from "./resumed_model.ts";
 

@@ -9,7 +9,7 @@ import type { JobSpec } from "../protocol/job/job_spec.ts";
 import { DEPENDENCIES_MAX } from "../protocol/job/run.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
-import { isLabels } from "../sleap/labels/training_package/signature.ts";
+import { isLabels } from "../sleap/labels/slp/signature.ts";
 import { FRAMES_CHECKPOINT_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";
 import { SHARD_DESCRIPTION, SHARD_FAILURE, shardFolders } from "../sleap/runner/shard_files.ts";
 import { trackingSchema } from "../sleap/runner/sleap_nn_job.ts";

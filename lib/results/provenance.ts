@@ -17,7 +17,7 @@ import { overlapSchema } from "../sleap/labels/core/validation_overlap.ts";
 import { readLastEpoch } from "../sleap/labels/model_log.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import { readWarnings } from "../sleap/labels/result_warnings.ts";
-import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../sleap/labels/slp/refusal.ts";
 import {
   isExportedFile,
   isFramesCheckpoint,

@@ -16,7 +16,7 @@ import { previewIdSchema } from "../protocol/job/live_folder.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText } from "../text/terminal_text.ts";
 import { unmatchedPartsWarnings, validationText } from "../sleap/labels/core/metrics_overview.ts";
-import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../sleap/labels/slp/refusal.ts";
 import { readFrameTimes } from "../sleap/labels/videos/frame_timeline.ts";
 import { archiveDownload, archiveOutline, fileDownload } from "./browser_download.ts";
 import { performAction } from "./job_actions.ts";

@@ -10,7 +10,7 @@ import { PLATFORM } from "../os/platform/platform.ts";
 import { selfCommand } from "../os/self_command.ts";
 import type { SlotWork } from "../protocol/worker/worker.ts";
 import type { Executables } from "../sleap/runner/runner_command.ts";
-import { FailoverService } from "./failover_service.ts";
+import { FailoverService } from "./failover/failover_service.ts";
 import { FolderGuard } from "./folder_guard.ts";
 import type { ShutdownMode } from "./jobs/job_executor.ts";
 import { isSharedThroughMps } from "./gpu/mps.ts";

@@ -4,7 +4,7 @@ import type { BackendName } from "../net/link/lifecycle/link.ts";
 import type { MeshPeer } from "../net/room/mesh_peer.ts";
 import type { WorkerHold } from "../protocol/worker/hold.ts";
 import type { Metadata } from "../protocol/worker/worker.ts";
-import { EntryPublisher } from "./entry_publisher.ts";
+import { UpdateCoalescer } from "./update_coalescer.ts";
 import type { JobHost } from "./job_host.ts";
 import { describeWorker, type WorkerInfo } from "./worker_description.ts";
 
@@ -14,7 +14,7 @@ export class PublishedEntry {
   readonly #worker: WorkerInfo;
   readonly #rtc: BackendName;
   readonly #jobs: DescribedJobs;
-  #publisher: EntryPublisher | undefined;
+  #publisher: UpdateCoalescer | undefined;
   #hold: WorkerHold | undefined;
   #needsRestart = false;
 
@@ -34,7 +34,7 @@ export class PublishedEntry {
   publishTo(peer: Pick<MeshPeer, "describe">): void {
     const { slots } = this.#jobs;
     const publish = () => peer.describe(this.metadata, slots.properties, slots.work);
-    this.#publisher = new EntryPublisher(publish);
+    this.#publisher = new UpdateCoalescer(publish);
     this.#jobs.addListener(this.#publisher);
   }
 

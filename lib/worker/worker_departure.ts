@@ -9,7 +9,7 @@ import { groupCopies, taskCopy } from "../keeper/core/single_copy.ts";
 import { isClosedTask } from "../keeper/core/task_record.ts";
 import { systemClock } from "../os/clock.ts";
 import { pause } from "../os/pause.ts";
-import type { FailoverService } from "./failover_service.ts";
+import type { FailoverService } from "./failover/failover_service.ts";
 import { HANDED_OVER, HandoverFile, type HandoverReport, lossWarning } from "./handover_report.ts";
 import type { JobService } from "./jobs/job_service.ts";
 import { drainSubject, handoverLimits, type ShutdownPolicy } from "./jobs/shutdown_policy.ts";

@@ -10,7 +10,7 @@ import { Lab } from "../../lib/demo/lab/lab.ts";
 import { KnownRoomFile } from "../../lib/net/room/known_room.ts";
 import type { WorkerList } from "../../lib/protocol/worker/query.ts";
 import { loadIdentity } from "../../lib/settings/credentials.ts";
-import { writeSamplePackage } from "../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../lib/sleap/labels/sample/label_writer.ts";
 import type { Bench, Measurement } from "./bench.ts";
 import { type Traffic, TrafficMeter } from "./lab/traffic_meter.ts";
 import { metricsTokenArgs } from "../../tests/support/server_metrics.ts";

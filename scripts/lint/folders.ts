@@ -68,6 +68,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     model: [],
   },
   "lib/worker": {
+    failover: ["jobs", "core"],
     jobs: ["trainer", "inputs", "gpu", "core"],
     install: ["trainer", "gpu", "core"],
     trainer: ["core"],
@@ -109,6 +110,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     publication: ["labels", "config"],
     quality: ["labels", "runner"],
     labels: ["runner", "config"],
+    programs: ["runner"],
     runner: ["config", "python"],
     config: [],
     python: [],

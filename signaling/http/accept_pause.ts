@@ -88,7 +88,9 @@ export class AcceptPause {
   #enter(next: State): void {
     const left = this.#state;
     this.#state = next;
-    if (left.kind === "paused") { for (const handle of left.held) handle(); }
+    if (left.kind === "paused") {
+      for (const handle of left.held) handle();
+    }
   }
 
   #now(): Instant {

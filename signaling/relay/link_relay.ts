@@ -169,7 +169,9 @@ export class LinkRelay {
     this.#tickets.delete(ticket);
     link.wires.push(wire);
     link.heardAt = this.#ports.clock.now();
-    if (link.wires.length === 2) { for (const each of link.wires) each.sendText(READY); }
+    if (link.wires.length === 2) {
+      for (const each of link.wires) each.sendText(READY);
+    }
     const flow: Flow = { waitingBytes: 0, isThrottled: false };
     return {
       received: (frame) => this.#forward(link, wire, flow, frame),

@@ -10,7 +10,7 @@ import { SeededRandom } from "../../lib/base/random.ts";
 import type { LiveEvent } from "../../lib/remote/run/live_event.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { temporaryIdentity } from "../../lib/settings/credentials.ts";
-import { encodePicture } from "../../lib/sleap/labels/training_package/picture.ts";
+import { encodePicture } from "../../lib/sleap/labels/sample/picture.ts";
 import { attachOptionsOf } from "../remote/run/job_lab.ts";
 import { test, WAITS, WRITES } from "../remote/run/submission_scene.ts";
 

@@ -15,7 +15,7 @@ import { newJobId } from "../../lib/os/random_ids.ts";
 import { findLocalVideos } from "../../lib/sleap/labels/videos/local_videos.ts";
 import { predictionOptionArgs } from "../../lib/sleap/runner/sleap_nn_command.ts";
 import { trackingSchema } from "../../lib/sleap/runner/sleap_nn_job.ts";
-import { findProgram } from "../../lib/worker/trainer/trainer_search.ts";
+import { findProgram } from "../../lib/sleap/programs/trainer_search.ts";
 import { fakeIo } from "../cli/fake_io.ts";
 import { configOf, samplePackage } from "../planning/request_scene.ts";
 import { writeOutsideLabels } from "../support/outside_labels.ts";

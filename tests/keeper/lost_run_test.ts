@@ -5,7 +5,10 @@ import { join } from "node:path";
 import { taskState } from "../../lib/keeper/core/task_record.ts";
 import { RoomKeeper } from "../../lib/keeper/room_keeper.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
-import { type FailoverOptions, FailoverService } from "../../lib/worker/failover_service.ts";
+import {
+  type FailoverOptions,
+  FailoverService,
+} from "../../lib/worker/failover/failover_service.ts";
 import { selfOf } from "../net/link/hello_self.ts";
 import { until, withFolder } from "../support/condition.ts";
 import { WORKER } from "../support/linked_peers.ts";

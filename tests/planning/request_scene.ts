@@ -7,7 +7,7 @@ import { exitCodeOf } from "../../lib/cli/terminal/exit_code.ts";
 import type { PreparedJob } from "../../lib/planning/input_option.ts";
 import type { TrackingOptions } from "../../lib/planning/tracking_request.ts";
 import type { TrainingOptions } from "../../lib/planning/training_inputs.ts";
-import { writeSamplePackage } from "../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../lib/sleap/labels/sample/label_writer.ts";
 
 /** The default options of `train`, which tests override. */
 export const TRAINING: TrainingOptions = {

@@ -8,7 +8,7 @@ import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
 import { runOrderSchema } from "../../lib/protocol/job/run.ts";
 import { peerIdSchema } from "../../lib/protocol/name/name.ts";
 import { ForeignLabels } from "../../lib/sleap/labels/foreign_labels.ts";
-import { LabelsDamaged } from "../../lib/sleap/labels/training_package/refusal.ts";
+import { LabelsDamaged } from "../../lib/sleap/labels/slp/refusal.ts";
 import { reviewRun } from "../../lib/worker/failure_review.ts";
 import { failedToRead } from "../../lib/worker/jobs/job_run.ts";
 import { withFolder } from "../support/condition.ts";

@@ -16,7 +16,7 @@ import { systemClock } from "../../os/clock.ts";
 import { delay } from "../../os/pause.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { inspectPackage } from "../../sleap/labels/training_package.ts";
-import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../../sleap/labels/slp/refusal.ts";
 import type { Io } from "../terminal/io.ts";
 import { workerLines } from "../view/worker_table.ts";
 import { DemoTraining } from "./demo_training.ts";

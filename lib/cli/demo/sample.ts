@@ -6,7 +6,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
 import { makeWhole } from "../../os/disk/whole_file.ts";
 import { shortageOf } from "../../os/disk_space.ts";
-import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../sleap/labels/sample/label_writer.ts";
 
 const EXTENSION = ".pkg.slp";
 const SAMPLE = { frames: 60, seed: 7, width: 192, height: 192 } as const;

@@ -2,7 +2,7 @@
 
 import { explainStartError } from "../../os/executable.ts";
 import { signalChild } from "../../os/platform/process_group.ts";
-import { findPrograms } from "../../worker/trainer/trainer_search.ts";
+import { findPrograms } from "../../sleap/programs/trainer_search.ts";
 import type { Io } from "../terminal/io.ts";
 import { SignalTrap } from "../terminal/signal_trap.ts";
 

@@ -4,7 +4,7 @@ import type { SavedResults } from "../../results/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
-import { findProgram } from "../../worker/trainer/trainer_search.ts";
+import { findProgram } from "../../sleap/programs/trainer_search.ts";
 import type { Io } from "../terminal/io.ts";
 import type { PathStyle } from "../terminal/output_style.ts";
 

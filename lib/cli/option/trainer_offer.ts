@@ -14,7 +14,7 @@ import {
   type TrainerRequest,
 } from "../../worker/install/trainer_plan.ts";
 import { managedTrainers } from "../../worker/trainer/managed_trainers.ts";
-import { findProgram } from "../../worker/trainer/trainer_search.ts";
+import { findProgram } from "../../sleap/programs/trainer_search.ts";
 import { installedPackage } from "../../worker/trainer/trainer_version.ts";
 import type { Io } from "../terminal/io.ts";
 import { toggle } from "../terminal/toggle.ts";

@@ -17,12 +17,12 @@ import type {
 import { sleapNn } from "../../sleap/runner/sleap_nn.ts";
 import { rankInstallations } from "../../sleap/runner/trainer_choice.ts";
 import { managedTrainers } from "../../worker/trainer/managed_trainers.ts";
-import { pythonOf } from "../../worker/trainer/trainer_python.ts";
+import { pythonOf } from "../../sleap/programs/trainer_python.ts";
 import {
   findProgram,
   findPrograms,
   originalLauncher,
-} from "../../worker/trainer/trainer_search.ts";
+} from "../../sleap/programs/trainer_search.ts";
 import { installedPackage, installedPackages } from "../../worker/trainer/trainer_version.ts";
 
 /** The runners of a worker, and the programs that they need. */

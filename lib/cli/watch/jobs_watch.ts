@@ -70,7 +70,9 @@ export async function watchJobs(display: JobsWatchOptions, room: Room, io: Io): 
             : wrapText(cleanText(line), io.columns - 1)
         );
         area.update();
-      } else if (state !== printed) { for (const line of display.lines(jobs)) io.out(line); }
+      } else if (state !== printed) {
+        for (const line of display.lines(jobs)) io.out(line);
+      }
       printed = state;
     }
   } finally {

@@ -6,7 +6,7 @@ import { badInput } from "../../base/usage_error.ts";
 import { moveIfAbsent } from "../../results/safe_move.ts";
 import { withStagingFile } from "../../results/staging_file.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
-import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../../sleap/labels/slp/refusal.ts";
 import { isPictureFault, type VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { chooseFrames, countDistinctDoubts } from "../../sleap/labels/review/core/frame_choice.ts";
 import { writeReviewProject } from "../../sleap/labels/review/review_project.ts";

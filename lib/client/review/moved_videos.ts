@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import type { RequestInfo } from "../../results/provenance.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
-import { isLabels } from "../../sleap/labels/training_package/signature.ts";
+import { isLabels } from "../../sleap/labels/slp/signature.ts";
 import { findLocalVideos } from "../../sleap/labels/videos/local_videos.ts";
 import { StudyState } from "../study/study_state.ts";
 

@@ -9,8 +9,8 @@ import { labelledFrames } from "../../sleap/labels/data_set/labelled_frames.ts";
 import { MOVES, type ReviewCandidate } from "../../sleap/labels/review/core/frame_choice.ts";
 import { isNearDamage } from "../../sleap/labels/review/seek_numbers.ts";
 import type { ReviewSource } from "../../sleap/labels/review/review_source.ts";
-import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
-import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { withLabelsFile } from "../../sleap/labels/slp/labels_file.ts";
+import { LabelsRefused } from "../../sleap/labels/slp/refusal.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { countsFrames, hasModel, hasSeekNumbers } from "./core/prediction_request.ts";
 import {

@@ -5,7 +5,7 @@ import { dirname, resolve } from "node:path";
 import { count } from "../../text/amount.ts";
 import { badInput, UsageError } from "../../base/usage_error.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../../sleap/labels/slp/refusal.ts";
 import { type SuggestedSwap, suggestedSwaps } from "../../sleap/quality/suggested_swaps.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";

@@ -15,12 +15,8 @@ import { nextProvenanceSchema } from "../../results/provenance.ts";
 import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { ResultReader } from "../../sleap/labels/result_reader.ts";
-import { LabelsRefused, LabelsUnsupported } from "../../sleap/labels/training_package/refusal.ts";
-import {
-  hdf5Bytes,
-  isHdf5,
-  SIGNATURE_BYTES,
-} from "../../sleap/labels/training_package/signature.ts";
+import { LabelsRefused, LabelsUnsupported } from "../../sleap/labels/slp/refusal.ts";
+import { hdf5Bytes, isHdf5, SIGNATURE_BYTES } from "../../sleap/labels/slp/signature.ts";
 import type { KnownPrediction, KnownPredictions } from "../local/known_predictions.ts";
 import { FOLDER_RECORD, spellingKey } from "./core/file_names.ts";
 import type { StudyJob } from "./core/job_record.ts";

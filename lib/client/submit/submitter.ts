@@ -309,7 +309,9 @@ export class JobSubmitter {
   /** A batch without any task leaves no trace, so refusals are written once it has one. */
   #writeRefusals(store: LocalStore): void {
     const header = this.#header;
-    if (header) { for (const entry of this.#rejected.splice(0)) store.addTask(header, entry); }
+    if (header) {
+      for (const entry of this.#rejected.splice(0)) store.addTask(header, entry);
+    }
   }
 
   #headerFor(

@@ -13,7 +13,7 @@ import { mapInGroups } from "../../os/in_groups.ts";
 import type { PhaseCount } from "../../protocol/job/progress.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { missingTable, NO_FRAMES } from "../../sleap/labels/tables/core/table_result.ts";
-import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../../sleap/labels/slp/refusal.ts";
 import { isTableFormat, type TableFormat } from "../../sleap/runner/prediction_export.ts";
 import { ProgressMeter } from "../../sleap/runner/progress_meter.ts";
 import type { DecidedStudy } from "../study/core/study.ts";

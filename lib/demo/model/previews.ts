@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { type LiveModel, PREVIEW_SPLITS, previewName } from "../../protocol/job/live_folder.ts";
-import { encodePicture } from "../../sleap/labels/training_package/picture.ts";
+import { encodePicture } from "../../sleap/labels/sample/picture.ts";
 import type { LinearPose, Split } from "./linear_pose.ts";
 
 /** Preview pixels per pixel of the model's input. */

@@ -7,12 +7,9 @@ import { base64 } from "@scure/base";
 import { z } from "zod";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import type { PhaseCount } from "../../protocol/job/progress.ts";
-import { readSamples, type Sample } from "../../sleap/labels/package_samples.ts";
+import { readSamples, type Sample } from "../../sleap/labels/sample/package_samples.ts";
 import { PackageRefused } from "../../sleap/labels/training_package.ts";
-import {
-  type PredictedFrame,
-  writePredictions,
-} from "../../sleap/labels/training_package/label_writer.ts";
+import { type PredictedFrame, writePredictions } from "../../sleap/labels/sample/label_writer.ts";
 import { LinearPose } from "./linear_pose.ts";
 
 /** Maximum model size. Higher: a wrong file takes longer to reject. */

@@ -11,7 +11,7 @@ import { namesIn } from "../../os/folder_content.ts";
 import { readJsonFile } from "../../os/json_file.ts";
 import { pause } from "../../os/pause.ts";
 import { newestCheckpoints } from "../../protocol/job/checkpoint.ts";
-import { readSamples, type Samples } from "../../sleap/labels/package_samples.ts";
+import { readSamples, type Samples } from "../../sleap/labels/sample/package_samples.ts";
 import { PackageRefused } from "../../sleap/labels/training_package.ts";
 import { LinearPose, type Split, splitByFrame } from "./linear_pose.ts";
 import { MODEL_NAME, TrainingLog, writeModel } from "./output_folder.ts";

@@ -42,9 +42,9 @@ import {
   type TableTarget,
   TableUnwritable,
 } from "./tables/core/table_result.ts";
-import type { FormatSurvey } from "./training_package/format_loss.ts";
-import { LabelsDamaged, LabelsRefused, LabelsUnsupported } from "./training_package/refusal.ts";
-import type { ListedVideo } from "./training_package/video_list.ts";
+import type { FormatSurvey } from "./slp/format_loss.ts";
+import { LabelsDamaged, LabelsRefused, LabelsUnsupported } from "./slp/refusal.ts";
+import type { ListedVideo } from "./slp/video_list.ts";
 
 /**
  * Timeout per query. Higher: a looping file is reported later; lower: large files on slow disks

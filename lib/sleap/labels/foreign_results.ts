@@ -9,7 +9,7 @@ import { Failure } from "../../base/failure.ts";
 import { ReaderCrashed } from "./foreign_labels.ts";
 import { findCode } from "./model_code/model_files.ts";
 import { borrowResultReader } from "./result_reader.ts";
-import { isLabels } from "./training_package/signature.ts";
+import { isLabels } from "./slp/signature.ts";
 
 /** Extensions that are usually HDF5. */
 const IS_HDF5 = /\.(?:slp|h5|hdf5)$/i;

@@ -13,7 +13,7 @@ import { compareCodePoints } from "./tables/core/python_text.ts";
 import { someNames } from "../../text/name_list.ts";
 import { unpackZip } from "./archive/unpacking.ts";
 import { orderPictures } from "./core/picture_series.ts";
-import { isHdf5, isZip, SIGNATURE_BYTES } from "./training_package/signature.ts";
+import { isHdf5, isZip, SIGNATURE_BYTES } from "./slp/signature.ts";
 import { transferName } from "./transfer_name.ts";
 
 /** Maximum files in a folder. */

@@ -10,8 +10,8 @@ import { sleapNn } from "../runner/sleap_nn.ts";
 import { NEXT_GENERATION } from "../runner/sleap_nn_version.ts";
 import { type InputFile, InputRefused } from "./input_bundle.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "./model_metrics.ts";
-import type { FormatSurvey } from "./training_package/format_loss.ts";
-import { isLabels } from "./training_package/signature.ts";
+import type { FormatSurvey } from "./slp/format_loss.ts";
+import { isLabels } from "./slp/signature.ts";
 
 const EXPORT_METADATA = "export_metadata.json";
 

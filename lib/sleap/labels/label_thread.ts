@@ -13,12 +13,12 @@ import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions, readPoses } from "./prediction_preview.ts";
 import type { PoseRange } from "./preview_schema.ts";
 import { type TableTarget, TableUnwritable } from "./tables/core/table_result.ts";
-import { surveyFormat } from "./training_package/format_loss.ts";
-import { withLabelsFile } from "./training_package/labels_file.ts";
-import { writeOlderFormat } from "./training_package/older_format.ts";
-import { translatePaths } from "./training_package/path_texts.ts";
-import { LabelsDamaged, LabelsRefused, LabelsUnsupported } from "./training_package/refusal.ts";
-import { listVideos, relinkVideos } from "./training_package/video_list.ts";
+import { surveyFormat } from "./slp/format_loss.ts";
+import { withLabelsFile } from "./slp/labels_file.ts";
+import { writeOlderFormat } from "./slp/older_format.ts";
+import { translatePaths } from "./slp/path_texts.ts";
+import { LabelsDamaged, LabelsRefused, LabelsUnsupported } from "./slp/refusal.ts";
+import { listVideos, relinkVideos } from "./slp/video_list.ts";
 
 /** HDF5's memory limit. Higher: untrusted labels can use more; lower: long image lists fail. */
 const HDF5_BYTES_MAX = 1024 ** 3;

@@ -15,12 +15,12 @@ import {
   SAMPLED_POSES,
 } from "./core/pose_signature.ts";
 import { reviewMarkSchema } from "./review/review_source.ts";
-import { requireOrderedRanges } from "./training_package/frame_ranges.ts";
-import { damaged } from "./training_package/hdf5_number.ts";
-import { LabelTable, rowsOf } from "./training_package/label_table.ts";
-import { withLabelsFile } from "./training_package/labels_file.ts";
-import { RowCursor } from "./training_package/row_cursor.ts";
-import { skeletonsOf, storedMetadata, trackNames } from "./training_package/skeleton_list.ts";
+import { requireOrderedRanges } from "./slp/frame_ranges.ts";
+import { damaged } from "./slp/hdf5_number.ts";
+import { LabelTable, rowsOf } from "./slp/label_table.ts";
+import { withLabelsFile } from "./slp/labels_file.ts";
+import { RowCursor } from "./slp/row_cursor.ts";
+import { skeletonsOf, storedMetadata, trackNames } from "./slp/skeleton_list.ts";
 
 const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
 /** The columns that are read, with their places in a cursor's row. */

@@ -7,10 +7,10 @@ import { nameOf } from "../runner/foreign_path.ts";
 import type { PoseOutline } from "./core/pose_outline.ts";
 import { networkSchema, type RunFacts } from "./core/run_facts.ts";
 import { storedProvenance } from "./stored_provenance.ts";
-import { LabelTable } from "./training_package/label_table.ts";
-import { withLabelsFile } from "./training_package/labels_file.ts";
-import { skeletonsOf } from "./training_package/skeleton_list.ts";
-import { videoEntries } from "./training_package/video_list.ts";
+import { LabelTable } from "./slp/label_table.ts";
+import { withLabelsFile } from "./slp/labels_file.ts";
+import { skeletonsOf } from "./slp/skeleton_list.ts";
+import { videoEntries } from "./slp/video_list.ts";
 
 /** The entries of a provenance that differ between two runs. Merged shards have only the last. */
 const RUN_MARKS = ["inference_start_timestamp", "tracking_start_timestamp", "shards"];

@@ -5,10 +5,10 @@
 
 import type { File } from "h5wasm/node";
 import { type PredictionCount, weightedMedian } from "./prediction_summary.ts";
-import { LabelTable } from "./training_package/label_table.ts";
-import { withLabelsFile } from "./training_package/labels_file.ts";
-import { isLabels } from "./training_package/signature.ts";
-import { skeletonsOf } from "./training_package/skeleton_list.ts";
+import { LabelTable } from "./slp/label_table.ts";
+import { withLabelsFile } from "./slp/labels_file.ts";
+import { isLabels } from "./slp/signature.ts";
+import { skeletonsOf } from "./slp/skeleton_list.ts";
 
 /** Points that are searched for a missing body part. Higher: the search may exceed the reader's deadline. */
 const POINTS_MAX = 500_000_000;

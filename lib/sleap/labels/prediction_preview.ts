@@ -6,13 +6,13 @@ import type { PoseRange, PoseWindow, PredictionPreview } from "./preview_schema.
 import { PresenceTimeline } from "./presence_timeline.ts";
 import { shownPoses, type StoredPose } from "./shown_poses.ts";
 import { partialFrames } from "./stored_provenance.ts";
-import { LabelTable } from "./training_package/label_table.ts";
-import { withLabelsFile } from "./training_package/labels_file.ts";
-import { LabelsRefused } from "./training_package/refusal.ts";
-import { isLabels } from "./training_package/signature.ts";
-import { skeletonEdges, trackNames } from "./training_package/skeleton_list.ts";
-import { videoCrops } from "./training_package/video_crops.ts";
-import { videosIn } from "./training_package/video_list.ts";
+import { LabelTable } from "./slp/label_table.ts";
+import { withLabelsFile } from "./slp/labels_file.ts";
+import { LabelsRefused } from "./slp/refusal.ts";
+import { isLabels } from "./slp/signature.ts";
+import { skeletonEdges, trackNames } from "./slp/skeleton_list.ts";
+import { videoCrops } from "./slp/video_crops.ts";
+import { videosIn } from "./slp/video_list.ts";
 
 /** The tracks that are described. Higher: a larger answer for a badly fragmented video. */
 const TRACKS_MAX = 2_000;

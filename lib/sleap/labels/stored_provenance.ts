@@ -4,8 +4,8 @@ import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { jsonMembers } from "./tables/core/python_text.ts";
-import { stringAttribute, textsIn } from "./training_package/label_texts.ts";
-import { withLabelsFile } from "./training_package/labels_file.ts";
+import { stringAttribute, textsIn } from "./slp/label_texts.ts";
+import { withLabelsFile } from "./slp/labels_file.ts";
 
 const partialSchema = z.object({ frames: z.int().min(0), frames_total: z.int().min(0) });
 

@@ -1,19 +1,14 @@
 /** Inspects a labels file before training, without opening its videos. */
 
 import { deepLabCutConversion, isDeepLabCutTable } from "./conversion_advice.ts";
-import { countLabels, type LabelCount } from "./training_package/label_count.ts";
-import { withLabelsFile } from "./training_package/labels_file.ts";
-import { LabelsRefused, PackageRefused } from "./training_package/refusal.ts";
-import {
-  describeContent,
-  hdf5Bytes,
-  isHdf5,
-  SIGNATURE_BYTES,
-} from "./training_package/signature.ts";
-import { skeletonsOf } from "./training_package/skeleton_list.ts";
-import { type ListedVideo, videosIn } from "./training_package/video_list.ts";
+import { countLabels, type LabelCount } from "./slp/label_count.ts";
+import { withLabelsFile } from "./slp/labels_file.ts";
+import { LabelsRefused, PackageRefused } from "./slp/refusal.ts";
+import { describeContent, hdf5Bytes, isHdf5, SIGNATURE_BYTES } from "./slp/signature.ts";
+import { skeletonsOf } from "./slp/skeleton_list.ts";
+import { type ListedVideo, videosIn } from "./slp/video_list.ts";
 
-export { PackageRefused, type RefusalReason } from "./training_package/refusal.ts";
+export { PackageRefused, type RefusalReason } from "./slp/refusal.ts";
 
 /** A video of a package. It has no files if its frames are embedded. */
 export interface VideoInfo extends ListedVideo {

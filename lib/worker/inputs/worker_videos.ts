@@ -10,7 +10,7 @@ import type { VideoShape, VideoSource } from "../../protocol/job/video_source.ts
 import { MISSING_MAX } from "../../protocol/link/job_message.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
-import type { ListedVideo } from "../../sleap/labels/training_package/video_list.ts";
+import type { ListedVideo } from "../../sleap/labels/slp/video_list.ts";
 import { uploadName } from "../../sleap/labels/transfer_name.ts";
 import { acceptingMaps } from "../../sleap/labels/videos/accepting_maps.ts";
 import { mapOptions } from "../../sleap/labels/videos/map_options.ts";

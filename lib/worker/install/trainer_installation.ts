@@ -13,7 +13,7 @@ import {
   type ManagedTrainer,
   managedTrainers,
 } from "../trainer/managed_trainers.ts";
-import { pythonOf } from "../trainer/trainer_python.ts";
+import { pythonOf } from "../../sleap/programs/trainer_python.ts";
 import { tryTrainer } from "../trainer/trainer_trial.ts";
 import { installedPackages, unsafeTorchOf } from "../trainer/trainer_version.ts";
 import { createTrainerEnvironment } from "./trainer_environment.ts";

@@ -28,7 +28,7 @@ import type { PathMap } from "../../protocol/job/mount.ts";
 import { totalBytes } from "../../sleap/labels/fingerprint.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { RESOLVED_NAME, writeResolved } from "../../sleap/labels/resolved_labels.ts";
-import { isLabels } from "../../sleap/labels/training_package/signature.ts";
+import { isLabels } from "../../sleap/labels/slp/signature.ts";
 import { describeSubstitution, type Resolution } from "../../sleap/labels/videos/resolver.ts";
 import { inferPathMap, relocatedPaths } from "../../sleap/runner/foreign_path.ts";
 import { rendersVideo } from "../../sleap/runner/prediction_export.ts";

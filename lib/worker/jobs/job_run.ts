@@ -25,7 +25,7 @@ import type { EndRequest } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { Epoch } from "../../protocol/link/job_message.ts";
 import { type ForeignLabels, ReaderCrashed } from "../../sleap/labels/foreign_labels.ts";
-import { LabelsDamaged } from "../../sleap/labels/training_package/refusal.ts";
+import { LabelsDamaged } from "../../sleap/labels/slp/refusal.ts";
 import { CPU_FALLBACK } from "../../sleap/runner/job_device.ts";
 import {
   GRANTS_VARIABLE,

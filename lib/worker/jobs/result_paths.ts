@@ -20,7 +20,7 @@ import { withOwnersRunFolder } from "../../sleap/config/run_folder.ts";
 import { HELD_OUT_FOLDER, withHeldOutComment } from "../../sleap/config/saved_training.ts";
 import { changeTexts } from "../../sleap/config/yaml_text.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
-import { isLabels } from "../../sleap/labels/training_package/signature.ts";
+import { isLabels } from "../../sleap/labels/slp/signature.ts";
 import { WARNINGS_NAME } from "../../sleap/runner/result_files.ts";
 import { labelsOf, type PreparedLabels } from "./job_preparation.ts";
 

@@ -25,8 +25,8 @@ import {
 } from "../../sleap/labels/tables/core/table_result.ts";
 import { sleapIoVideoName } from "../../sleap/labels/tables/core/video_name.ts";
 import { TableWriter } from "../../sleap/labels/tables/table_writer.ts";
-import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
-import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { withLabelsFile } from "../../sleap/labels/slp/labels_file.ts";
+import { LabelsRefused } from "../../sleap/labels/slp/refusal.ts";
 import { readFrameTimes } from "../../sleap/labels/videos/frame_timeline.ts";
 import { nameOf } from "../../sleap/runner/foreign_path.ts";
 import { EXPORT_TYPES } from "../../sleap/runner/prediction_export.ts";

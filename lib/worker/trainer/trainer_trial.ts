@@ -12,7 +12,7 @@ import { isOwnEntry } from "../../files/jobs/own_entries.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
-import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../sleap/labels/sample/label_writer.ts";
 import { CLOSED_PATH_ADVICE, errorQuote, READER_ADVICE } from "../../sleap/runner/machine_fault.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";

@@ -9,7 +9,7 @@ import { isSupported, OLDEST_SUPPORTED } from "../../sleap/runner/sleap_nn_versi
 import { rankInstallations } from "../../sleap/runner/trainer_choice.ts";
 import { SAFE_TORCH } from "../core/torch_build.ts";
 import { type LaunchOptions, launchTrainer } from "./trainer_launch.ts";
-import { programHead } from "./trainer_python.ts";
+import { programHead } from "../../sleap/programs/trainer_python.ts";
 import { unsafeTorchOf } from "./trainer_version.ts";
 import { unwrapTrainer } from "./wrapper_script.ts";
 

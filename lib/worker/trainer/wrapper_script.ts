@@ -12,7 +12,7 @@ import { type InstalledProgram, WRAPPER_VARIABLE } from "../../sleap/runner/runn
 import { sleapNn } from "../../sleap/runner/sleap_nn.ts";
 import { wrapperVariables } from "../core/wrapper_variables.ts";
 import { type Launch, type LaunchOptions, launchPython } from "./trainer_launch.ts";
-import { programHead } from "./trainer_python.ts";
+import { programHead } from "../../sleap/programs/trainer_python.ts";
 import { packagesIn } from "./trainer_version.ts";
 
 const GIVE_REAL = "or give the environment's own sleap-nn with --sleap-nn";

@@ -2,11 +2,8 @@
 
 import { Instance, LabeledFrame, Labels, saveSlp, Skeleton, Video } from "@talmolab/sleap-io.js";
 import { File } from "h5wasm/node";
-import { encodePicture } from "../../../lib/sleap/labels/training_package/picture.ts";
-import {
-  ANIMAL_NODES,
-  drawWalk,
-} from "../../../lib/sleap/labels/training_package/sample_animal.ts";
+import { encodePicture } from "../../../lib/sleap/labels/sample/picture.ts";
+import { ANIMAL_NODES, drawWalk } from "../../../lib/sleap/labels/sample/sample_animal.ts";
 
 export const FRAMES_PER_VIDEO = 5;
 const SIDE_PX = 32;

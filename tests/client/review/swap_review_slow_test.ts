@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts";
 import { reviewSwaps } from "../../../lib/client/review/swap_review.ts";
-import { readVideos } from "../../../lib/sleap/labels/training_package/video_list.ts";
+import { readVideos } from "../../../lib/sleap/labels/slp/video_list.ts";
 import type { PossibleSwap, VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
 import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
 import { fixture } from "../../fixtures/fixture.ts";

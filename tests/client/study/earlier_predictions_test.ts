@@ -9,7 +9,7 @@ import { describeInputs, type JobRequest } from "../../../lib/remote/run/job_req
 import { describeRequest, RequestComparison } from "../../../lib/remote/run/request_info.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { inspectPackage } from "../../../lib/sleap/labels/training_package.ts";
-import { writePredictions } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writePredictions } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { samplePackage } from "../../planning/request_scene.ts";
 import { withFolder } from "../../support/condition.ts";
 

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { type DemoTrainerOptions, trainDemo } from "../../../lib/demo/model/trainer.ts";
 import { isPreview, liveModelSchema } from "../../../lib/protocol/job/live_folder.ts";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { type EpochRow, TrainingLogParser } from "../../../lib/sleap/runner/training_log.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 

@@ -2,7 +2,7 @@
 
 import { equal } from "node:assert/strict";
 import { isPreview, PREVIEW_BYTES_MAX } from "../../../lib/protocol/job/live_folder.ts";
-import { encodePicture } from "../../../lib/sleap/labels/training_package/picture.ts";
+import { encodePicture } from "../../../lib/sleap/labels/sample/picture.ts";
 
 const pngOf = (width: number) => encodePicture({ width, height: 1, grey: new Float32Array(width) });
 

@@ -24,7 +24,7 @@ import { selfCommand } from "../../../lib/os/self_command.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import type { EndRequest } from "../../../lib/protocol/job/run.ts";
 import { type PeerIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
-import { FailoverService } from "../../../lib/worker/failover_service.ts";
+import { FailoverService } from "../../../lib/worker/failover/failover_service.ts";
 import { JobService } from "../../../lib/worker/jobs/job_service.ts";
 import { until } from "../../support/condition.ts";
 import { NO_BOOKS, standInSlots, standInTrainer } from "../../support/job_collaborators.ts";

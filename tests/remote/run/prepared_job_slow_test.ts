@@ -14,7 +14,7 @@ import { MountTable } from "../../../lib/files/mounts/mount_table.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { uploadName } from "../../../lib/sleap/labels/transfer_name.ts";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { withFolder } from "../../support/condition.ts";
 import { writeOutsideLabels } from "../../support/outside_labels.ts";

@@ -8,7 +8,7 @@ import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
 import { readProvenance } from "../../../lib/results/provenance.ts";
 import { describeFolder } from "../../../lib/files/transfer/file_digest.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { CONFIG_BYTES_MAX } from "../../../lib/sleap/runner/sleap_nn_job.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { labelsLeadingOut } from "../../sleap/labels/leading_out.ts";

@@ -3,7 +3,7 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { z } from "zod";
 import { acceptedKeys } from "../../../lib/sleap/config/config_keys.ts";
-import { pythonOf } from "../../../lib/worker/trainer/trainer_python.ts";
+import { pythonOf } from "../../../lib/sleap/programs/trainer_python.ts";
 import { lacks } from "../../requirements.ts";
 import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 

@@ -9,7 +9,7 @@ import { Dataset, File, Group, ready } from "h5wasm/node";
 import { below, SeededRandom } from "../../../lib/base/random.ts";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
 import { inspectPackage } from "../../../lib/sleap/labels/training_package.ts";
-import { LabelsRefused } from "../../../lib/sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../../../lib/sleap/labels/slp/refusal.ts";
 import { withFolder } from "../../support/condition.ts";
 import { posesOf, writeTables } from "./label_tables.ts";
 import { labelsLeadingOut, WAYS_OUT } from "./leading_out.ts";

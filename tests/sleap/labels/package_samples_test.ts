@@ -3,8 +3,8 @@
 import { deepEqual, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { Dataset, File } from "h5wasm/node";
-import { readSamples } from "../../../lib/sleap/labels/package_samples.ts";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { readSamples } from "../../../lib/sleap/labels/sample/package_samples.ts";
+import { writeSamplePackage } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { withFolder } from "../../support/condition.ts";
 
 Deno.test("the sample package's labels lie on the animal, brightest at its head", () =>

@@ -3,7 +3,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { previewPredictions, readPoses } from "../../../lib/sleap/labels/prediction_preview.ts";
-import { withLabelsFile } from "../../../lib/sleap/labels/training_package/labels_file.ts";
+import { withLabelsFile } from "../../../lib/sleap/labels/slp/labels_file.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 import { writeTables } from "./label_tables.ts";

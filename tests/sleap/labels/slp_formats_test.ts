@@ -17,18 +17,15 @@ import { readReviewSource } from "../../../lib/sleap/labels/review/review_candid
 import { writeReviewProject } from "../../../lib/sleap/labels/review/review_project.ts";
 import { TableWriter, writeTable } from "../../../lib/sleap/labels/tables/table_writer.ts";
 import { inspectPackage } from "../../../lib/sleap/labels/training_package.ts";
-import { animalSizes } from "../../../lib/sleap/labels/training_package/animal_size.ts";
-import { findCrowdedFrame } from "../../../lib/sleap/labels/training_package/crowded_frame.ts";
-import { countLabels } from "../../../lib/sleap/labels/training_package/label_count.ts";
-import { LabelTable, rowsOf } from "../../../lib/sleap/labels/training_package/label_table.ts";
-import { withLabelsFile } from "../../../lib/sleap/labels/training_package/labels_file.ts";
-import { readProofreading } from "../../../lib/sleap/labels/training_package/proofreading.ts";
-import {
-  readSkeletons,
-  skeletonEdges,
-} from "../../../lib/sleap/labels/training_package/skeleton_list.ts";
-import { usedTrackNames } from "../../../lib/sleap/labels/training_package/used_tracks.ts";
-import { readVideoUsage } from "../../../lib/sleap/labels/training_package/video_usage.ts";
+import { animalSizes } from "../../../lib/sleap/labels/slp/animal_size.ts";
+import { findCrowdedFrame } from "../../../lib/sleap/labels/slp/crowded_frame.ts";
+import { countLabels } from "../../../lib/sleap/labels/slp/label_count.ts";
+import { LabelTable, rowsOf } from "../../../lib/sleap/labels/slp/label_table.ts";
+import { withLabelsFile } from "../../../lib/sleap/labels/slp/labels_file.ts";
+import { readProofreading } from "../../../lib/sleap/labels/slp/proofreading.ts";
+import { readSkeletons, skeletonEdges } from "../../../lib/sleap/labels/slp/skeleton_list.ts";
+import { usedTrackNames } from "../../../lib/sleap/labels/slp/used_tracks.ts";
+import { readVideoUsage } from "../../../lib/sleap/labels/slp/video_usage.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sized } from "../../support/test_size.ts";
 import { randomProject, randomStyle } from "./random_project.ts";

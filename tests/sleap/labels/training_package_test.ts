@@ -4,13 +4,13 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { File, ready } from "h5wasm/node";
-import { readSamples } from "../../../lib/sleap/labels/package_samples.ts";
+import { readSamples } from "../../../lib/sleap/labels/sample/package_samples.ts";
 import {
   inspectPackage,
   PackageRefused,
   type RefusalReason,
 } from "../../../lib/sleap/labels/training_package.ts";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 

@@ -1,7 +1,7 @@
 /** Tests whether a training caches its frames, with a stand-in for `ModelTrainer`. */
 
 import { equal, match } from "node:assert/strict";
-import { pythonOf } from "../../../lib/worker/trainer/trainer_python.ts";
+import { pythonOf } from "../../../lib/sleap/programs/trainer_python.ts";
 import { lacks } from "../../requirements.ts";
 import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 

@@ -11,7 +11,7 @@ import { bundleArguments } from "../../../lib/base/bundled.ts";
 import type { Line, Program } from "../../../lib/demo/lab/program.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { THREADED_BYTES_MIN } from "../../../lib/files/transfer/threaded_digest.ts";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { breakRelayedFlows } from "./harness/broken_flow.ts";

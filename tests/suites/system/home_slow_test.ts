@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Program } from "../../../lib/demo/lab/program.ts";
 import { MODEL_NAME } from "../../../lib/demo/model/output_folder.ts";
-import { listVideos } from "../../../lib/sleap/labels/training_package/video_list.ts";
+import { listVideos } from "../../../lib/sleap/labels/slp/video_list.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";

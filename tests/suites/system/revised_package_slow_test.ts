@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { noise } from "../../files/transfer/transfer_scene.ts";
 import { HANG_MS } from "./harness/condition.ts";
 import { endsWith, onStage } from "./harness/stage.ts";

@@ -3,7 +3,7 @@
 import { deepEqual, doesNotMatch, equal, fail, match, notEqual, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import type { VideoMeasures } from "../../../lib/sleap/quality/quality_record.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { fixture } from "../../fixtures/fixture.ts";

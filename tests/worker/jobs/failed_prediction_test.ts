@@ -8,7 +8,7 @@ import { selfCommand } from "../../../lib/os/self_command.ts";
 import { recordsCheckpoint } from "../../../lib/protocol/job/checkpoint.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
-import { CheckpointStore } from "../../../lib/worker/checkpoint_store.ts";
+import { CheckpointStore } from "../../../lib/worker/failover/checkpoint_store.ts";
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
 import { keepFrames } from "../../../lib/worker/jobs/failed_prediction.ts";
 import type { JobRun } from "../../../lib/worker/jobs/job_run.ts";

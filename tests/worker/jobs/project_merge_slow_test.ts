@@ -6,7 +6,7 @@
 import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
-import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { uploadName } from "../../../lib/sleap/labels/transfer_name.ts";
 import { rewriteResultPaths } from "../../../lib/worker/jobs/result_paths.ts";
 import { withFolder } from "../../support/condition.ts";

@@ -3,8 +3,8 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
-import { isLabels } from "../../../lib/sleap/labels/training_package/signature.ts";
-import { listVideos } from "../../../lib/sleap/labels/training_package/video_list.ts";
+import { isLabels } from "../../../lib/sleap/labels/slp/signature.ts";
+import { listVideos } from "../../../lib/sleap/labels/slp/video_list.ts";
 import { uploadName } from "../../../lib/sleap/labels/transfer_name.ts";
 import { rewriteResultPaths } from "../../../lib/worker/jobs/result_paths.ts";
 import { videosSeenByTrainer, writeOutsideLabels } from "../../support/outside_labels.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { File } from "h5wasm/node";
 import { MountTable } from "../../../lib/files/mounts/mount_table.ts";
 import { peerIdSchema } from "../../../lib/protocol/name/name.ts";
-import { slpFormat } from "../../../lib/sleap/labels/training_package/slp_format.ts";
+import { slpFormat } from "../../../lib/sleap/labels/slp/slp_format.ts";
 import { JobPreparation, type PreparedLabels } from "../../../lib/worker/jobs/job_preparation.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { type MadePoint, writeFormat3 } from "../../sleap/labels/slp_formats.ts";

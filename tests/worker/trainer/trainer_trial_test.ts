@@ -9,7 +9,7 @@ import { join } from "node:path";
 import {
   writePredictions,
   writeSamplePackage,
-} from "../../../lib/sleap/labels/training_package/label_writer.ts";
+} from "../../../lib/sleap/labels/sample/label_writer.ts";
 import { runnerCalled } from "../../../lib/sleap/runner/registry.ts";
 import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { tryTrainer } from "../../../lib/worker/trainer/trainer_trial.ts";

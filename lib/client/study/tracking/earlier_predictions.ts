@@ -20,7 +20,7 @@ import { FileSet } from "../../../os/disk/file_set.ts";
 import { fileStampSync } from "../../../os/disk/file_stamp.ts";
 import { ForeignLabels } from "../../../sleap/labels/foreign_labels.ts";
 import type { PredictionCount } from "../../../sleap/labels/prediction_summary.ts";
-import { LabelsRefused } from "../../../sleap/labels/training_package/refusal.ts";
+import { LabelsRefused } from "../../../sleap/labels/slp/refusal.ts";
 import { exportCommand } from "../../view/export_command.ts";
 import type { NamedModel } from "../../view/job_names.ts";
 import type { KnownPrediction, KnownPredictions } from "../../local/known_predictions.ts";

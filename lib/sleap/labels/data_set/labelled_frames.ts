@@ -13,12 +13,12 @@ import {
   NEGATIVE,
   negativeFrames,
   videoIndexMapper,
-} from "../training_package/label_count.ts";
-import { LabelTable, rowsOf } from "../training_package/label_table.ts";
-import { withLabelsFile } from "../training_package/labels_file.ts";
-import { trackNames } from "../training_package/skeleton_list.ts";
-import { type UserPose, userPoseReader } from "../training_package/user_poses.ts";
-import { videosIn } from "../training_package/video_list.ts";
+} from "../slp/label_count.ts";
+import { LabelTable, rowsOf } from "../slp/label_table.ts";
+import { withLabelsFile } from "../slp/labels_file.ts";
+import { trackNames } from "../slp/skeleton_list.ts";
+import { type UserPose, userPoseReader } from "../slp/user_poses.ts";
+import { videosIn } from "../slp/video_list.ts";
 import type { DataFrame } from "./core/label_choice.ts";
 
 const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];

@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import { isVisibleSync } from "../../../os/disk/existence.ts";
 import { namesIn } from "../../../os/folder_content.ts";
-import { withLabelsFile } from "../training_package/labels_file.ts";
-import { LabelsRefused } from "../training_package/refusal.ts";
+import { withLabelsFile } from "../slp/labels_file.ts";
+import { LabelsRefused } from "../slp/refusal.ts";
 import type { FileFrames } from "./frame_pictures.ts";
 import { type LabelledFrame, labelledFrames } from "./labelled_frames.ts";
 

@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../../protocol/decoding/decode.ts";
-import { stringAttribute, textsIn } from "../training_package/label_texts.ts";
-import { videoCrops } from "../training_package/video_crops.ts";
-import { type ListedVideo, listedVideo, videoEntries } from "../training_package/video_list.ts";
+import { stringAttribute, textsIn } from "../slp/label_texts.ts";
+import { videoCrops } from "../slp/video_crops.ts";
+import { type ListedVideo, listedVideo, videoEntries } from "../slp/video_list.ts";
 
 /** Packages of packages that are followed. */
 const SOURCES_MAX = 8;

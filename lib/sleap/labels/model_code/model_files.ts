@@ -6,8 +6,8 @@ import { systemClock } from "../../../os/clock.ts";
 import { readFully } from "../../../os/file_bytes.ts";
 import { ForeignLabels } from "../foreign_labels.ts";
 import type { InputFile } from "../input_bundle.ts";
-import { LabelsRefused } from "../training_package/refusal.ts";
-import { isLabels, isZip } from "../training_package/signature.ts";
+import { LabelsRefused } from "../slp/refusal.ts";
+import { isLabels, isZip } from "../slp/signature.ts";
 import {
   type Judge,
   judgeArchivedPickle,

@@ -1,11 +1,11 @@
 /** Reads whether labels are a project that `review` has written, and which frames are half corrected. */
 
 import { isPose, PREDICTED_INSTANCE } from "../core/pose_columns.ts";
-import { videoIndexMapper } from "../training_package/label_count.ts";
-import { LabelTable, rowsOf } from "../training_package/label_table.ts";
-import { withLabelsFile } from "../training_package/labels_file.ts";
-import { storedMetadata } from "../training_package/skeleton_list.ts";
-import { videosIn } from "../training_package/video_list.ts";
+import { videoIndexMapper } from "../slp/label_count.ts";
+import { LabelTable, rowsOf } from "../slp/label_table.ts";
+import { withLabelsFile } from "../slp/labels_file.ts";
+import { storedMetadata } from "../slp/skeleton_list.ts";
+import { videosIn } from "../slp/video_list.ts";
 import { type FramePoses, halfCorrected } from "./core/half_correction.ts";
 import { reviewMarkSchema } from "./review_source.ts";
 

@@ -3,13 +3,13 @@
 import type { File } from "h5wasm/node";
 import { isPose, USER_INSTANCE } from "../core/pose_columns.ts";
 import { weightedMedian } from "../prediction_summary.ts";
-import { videoIndexMapper } from "../training_package/label_count.ts";
-import { LabelTable } from "../training_package/label_table.ts";
-import { withLabelsFile } from "../training_package/labels_file.ts";
-import { LabelsRefused } from "../training_package/refusal.ts";
-import { skeletonMetadata, skeletonsOf, trackNames } from "../training_package/skeleton_list.ts";
-import { isLabels } from "../training_package/signature.ts";
-import { portableVideos, videosIn } from "../training_package/video_list.ts";
+import { videoIndexMapper } from "../slp/label_count.ts";
+import { LabelTable } from "../slp/label_table.ts";
+import { withLabelsFile } from "../slp/labels_file.ts";
+import { LabelsRefused } from "../slp/refusal.ts";
+import { skeletonMetadata, skeletonsOf, trackNames } from "../slp/skeleton_list.ts";
+import { isLabels } from "../slp/signature.ts";
+import { portableVideos, videosIn } from "../slp/video_list.ts";
 import { rateFrame, type ReviewCandidate, type ReviewPose } from "./core/frame_choice.ts";
 import type { ReviewQuery, ReviewSource } from "./review_source.ts";
 

@@ -7,7 +7,7 @@
 import { File, ready } from "h5wasm/node";
 import { asciiJson } from "../core/ascii_json.ts";
 import { PREDICTED_INSTANCE } from "../core/pose_columns.ts";
-import { CROPS_NAME } from "../training_package/video_crops.ts";
+import { CROPS_NAME } from "../slp/video_crops.ts";
 import type { ReviewCandidate } from "./core/frame_choice.ts";
 import { type PortableVideo, REVIEW_MARK, type ReviewSource, videoKey } from "./review_source.ts";
 

@@ -9,11 +9,11 @@
 import { Dataset, type File } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../../protocol/decoding/decode.ts";
-import { textsIn } from "../training_package/label_texts.ts";
-import { withLabelsFile } from "../training_package/labels_file.ts";
-import { replaceLists } from "../training_package/list_replacement.ts";
-import { LabelsRefused } from "../training_package/refusal.ts";
-import { relinkedEntries, videosIn } from "../training_package/video_list.ts";
+import { textsIn } from "../slp/label_texts.ts";
+import { withLabelsFile } from "../slp/labels_file.ts";
+import { replaceLists } from "../slp/list_replacement.ts";
+import { LabelsRefused } from "../slp/refusal.ts";
+import { relinkedEntries, videosIn } from "../slp/video_list.ts";
 import type { SuggestionQuery } from "./review_source.ts";
 
 const SUGGESTIONS = "suggestions_json";

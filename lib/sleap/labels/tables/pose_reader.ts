@@ -3,11 +3,11 @@
 import type { File } from "h5wasm/node";
 import { isPose, USER_INSTANCE } from "../core/pose_columns.ts";
 import { shownInPlace, type StoredPose } from "../shown_poses.ts";
-import { requireOrderedRanges } from "../training_package/frame_ranges.ts";
-import { damaged } from "../training_package/hdf5_number.ts";
-import { frameKey, frameOfKey, videoIndexMapper } from "../training_package/label_count.ts";
-import { LabelTable } from "../training_package/label_table.ts";
-import { RowCursor } from "../training_package/row_cursor.ts";
+import { requireOrderedRanges } from "../slp/frame_ranges.ts";
+import { damaged } from "../slp/hdf5_number.ts";
+import { frameKey, frameOfKey, videoIndexMapper } from "../slp/label_count.ts";
+import { LabelTable } from "../slp/label_table.ts";
+import { RowCursor } from "../slp/row_cursor.ts";
 import { joinSkeletons, placesIn } from "./core/joined_skeleton.ts";
 import { orderRows } from "./core/row_order.ts";
 import { POINT_VALUES, type TablePose, type TableShape } from "./core/table_pose.ts";

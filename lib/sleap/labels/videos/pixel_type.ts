@@ -1,9 +1,9 @@
 /** Reads the type of the pixels of an HDF5 or TIFF recording from its header. */
 
 import { Dataset } from "h5wasm/node";
-import { withLabelsFile } from "../training_package/labels_file.ts";
-import { LabelsRefused } from "../training_package/refusal.ts";
-import { isLabels } from "../training_package/signature.ts";
+import { withLabelsFile } from "../slp/labels_file.ts";
+import { LabelsRefused } from "../slp/refusal.ts";
+import { isLabels } from "../slp/signature.ts";
 import { readTiffLayout } from "./tiff_layout.ts";
 
 /** HDF5's class of floating-point numbers. */

@@ -17,7 +17,7 @@ import {
 } from "../../runner/foreign_path.ts";
 import type { PathMap } from "../../../protocol/job/mount.ts";
 import { SAMPLED_FILES_MAX, type VideoShape } from "../../../protocol/job/video_source.ts";
-import type { ListedVideo } from "../training_package/video_list.ts";
+import type { ListedVideo } from "../slp/video_list.ts";
 
 /** References looked up at once, to hide the latency of network disks. */
 const PARALLEL_MAX = 8;

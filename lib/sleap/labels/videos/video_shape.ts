@@ -5,8 +5,8 @@ import { Dataset } from "h5wasm/node";
 import pLimit from "p-limit";
 import { BUNDLED, IS_BUNDLE } from "../../../base/bundled.ts";
 import { type VideoShape, videoShapeSchema } from "../../../protocol/job/video_source.ts";
-import { withLabelsFile } from "../training_package/labels_file.ts";
-import { isLabels } from "../training_package/signature.ts";
+import { withLabelsFile } from "../slp/labels_file.ts";
+import { isLabels } from "../slp/signature.ts";
 import mediaInfoFactory, {
   type MediaInfo,
   type MediaInfoResult,

@@ -6,7 +6,7 @@ import {
   copyWithoutFrames,
   labelledFrames,
 } from "../../../../lib/sleap/labels/data_set/labelled_frames.ts";
-import { withLabelsFile } from "../../../../lib/sleap/labels/training_package/labels_file.ts";
+import { withLabelsFile } from "../../../../lib/sleap/labels/slp/labels_file.ts";
 import { lacks } from "../../../requirements.ts";
 import { withFolder } from "../../../support/condition.ts";
 import { sleapPython } from "../../../support/sleap_python.ts";

@@ -11,9 +11,9 @@ import { readLossyFormats } from "../../../../lib/sleap/labels/tables/compat/los
 import { PoseCsv } from "../../../../lib/sleap/labels/tables/core/pose_csv.ts";
 import { TableUnwritable } from "../../../../lib/sleap/labels/tables/core/table_result.ts";
 import { writeTable } from "../../../../lib/sleap/labels/tables/table_writer.ts";
-import { LabelTable } from "../../../../lib/sleap/labels/training_package/label_table.ts";
-import { withLabelsFile } from "../../../../lib/sleap/labels/training_package/labels_file.ts";
-import { LabelsRefused } from "../../../../lib/sleap/labels/training_package/refusal.ts";
+import { LabelTable } from "../../../../lib/sleap/labels/slp/label_table.ts";
+import { withLabelsFile } from "../../../../lib/sleap/labels/slp/labels_file.ts";
+import { LabelsRefused } from "../../../../lib/sleap/labels/slp/refusal.ts";
 import { withFolder } from "../../../support/condition.ts";
 
 const PREDICTIONS = fileURLToPath(new URL("../../../fixtures/predictions.slp", import.meta.url));

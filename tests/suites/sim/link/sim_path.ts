@@ -102,7 +102,9 @@ class Connection {
     const { nature, timeline } = this.#way;
     if (nature.opensAfterMs === Infinity) return;
     timeline.after(nature.opensAfterMs, () => {
-      if (!this.isCut) { for (const each of this.#ends) each.life.opened(); }
+      if (!this.isCut) {
+        for (const each of this.#ends) each.life.opened();
+      }
     });
   }
 

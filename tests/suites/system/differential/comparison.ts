@@ -12,7 +12,7 @@ import { Lab, type LabWorkerOptions } from "../../../../lib/demo/lab/lab.ts";
 import { Program } from "../../../../lib/demo/lab/program.ts";
 import { LOOPBACK } from "../../../../lib/demo/lab/site.ts";
 import { shellWords } from "../../../../lib/sleap/runner/exported_prediction.ts";
-import { pythonOf } from "../../../../lib/worker/trainer/trainer_python.ts";
+import { pythonOf } from "../../../../lib/sleap/programs/trainer_python.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
 import { failedShortcuts } from "../harness/failed_shortcuts.ts";
 import { type Difference, DIFFERENCES } from "./differences.ts";

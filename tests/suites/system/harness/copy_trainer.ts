@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { digestFile } from "../../../../lib/files/transfer/file_digest.ts";
 import type { FileEntry } from "../../../../lib/protocol/job/manifest.ts";
-import { writeSamplePackage } from "../../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../../lib/sleap/labels/sample/label_writer.ts";
 import { slowTraining } from "./slow_trainer.ts";
 import { installStandIn } from "./stand_in_sleap_nn.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import { join } from "node:path";
-import { encodePicture } from "../../../../lib/sleap/labels/training_package/picture.ts";
+import { encodePicture } from "../../../../lib/sleap/labels/sample/picture.ts";
 import { fixture } from "../../../fixtures/fixture.ts";
 import { slowTrainer } from "./slow_trainer.ts";
 import type { Stage } from "./stage.ts";

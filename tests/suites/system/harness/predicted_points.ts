@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Dataset } from "h5wasm/node";
-import { withLabelsFile } from "../../../../lib/sleap/labels/training_package/labels_file.ts";
+import { withLabelsFile } from "../../../../lib/sleap/labels/slp/labels_file.ts";
 
 /** Returns the predicted points in a labels file, which must have some. */
 export function predictedPoints(path: string): Promise<unknown> {

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { MINUTE_MS } from "../../../../lib/base/time.ts";
 import type { Lab, LabWorker, LabWorkerOptions } from "../../../../lib/demo/lab/lab.ts";
 import { LOOPBACK, type Site } from "../../../../lib/demo/lab/site.ts";
-import { pythonOf } from "../../../../lib/worker/trainer/trainer_python.ts";
+import { pythonOf } from "../../../../lib/sleap/programs/trainer_python.ts";
 import { installGeneratedPoses } from "./generated_poses.ts";
 import { configFor } from "./models.ts";
 import { installPacedSleapNn, pacedModel } from "./paced_sleap_nn.ts";

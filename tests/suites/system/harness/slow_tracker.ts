@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { inspectPackage } from "../../../../lib/sleap/labels/training_package.ts";
-import { writePredictions } from "../../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writePredictions } from "../../../../lib/sleap/labels/sample/label_writer.ts";
 import type { Stage } from "./stage.ts";
 import { copyOf, failRuns, holdFile, installStandIn, loggedRuns } from "./stand_in_sleap_nn.ts";
 

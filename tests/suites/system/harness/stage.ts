@@ -14,7 +14,7 @@ import {
 import type { Program } from "../../../../lib/demo/lab/program.ts";
 import type { Site } from "../../../../lib/demo/lab/site.ts";
 import type { RtcChoice } from "../../../../lib/settings/config.ts";
-import { writeSamplePackage } from "../../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../../lib/sleap/labels/sample/label_writer.ts";
 import { eventually, HANG_MS } from "./condition.ts";
 import { processesOf } from "./process_table.ts";
 import { allowOtherComputers } from "./sandbox_consent.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { File } from "h5wasm/node";
 import type { Line, Program } from "../../../../lib/demo/lab/program.ts";
 import { inspectPackage } from "../../../../lib/sleap/labels/training_package.ts";
-import { writePredictions } from "../../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writePredictions } from "../../../../lib/sleap/labels/sample/label_writer.ts";
 import { sized } from "../../../support/test_size.ts";
 import { eventually, HANG_MS } from "./condition.ts";
 import { processesOf } from "./process_table.ts";

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { join } from "node:path";
 import type { LabWorker } from "../../../../lib/demo/lab/lab.ts";
 import { SERVER_PLACE } from "../../../../lib/demo/lab/site.ts";
-import { writeSamplePackage } from "../../../../lib/sleap/labels/training_package/label_writer.ts";
+import { writeSamplePackage } from "../../../../lib/sleap/labels/sample/label_writer.ts";
 import { HANG_MS } from "../harness/condition.ts";
 import type { Fault, Netlab } from "../harness/network/netlab.ts";
 import type { MeshRoom } from "./mesh_room.ts";

@@ -423,14 +423,14 @@ export const ATTACKS: readonly Attack[] = [
     attack: "Fetch a file by its digest alone",
     defense: "A grant needs the file's content",
     tests: [
-      ["tests/worker/copy_source_test.ts", "a digest alone grants nothing"],
+      ["tests/worker/failover/copy_source_test.ts", "a digest alone grants nothing"],
     ],
   },
   {
     attack: "Copy another person's inputs or checkpoints",
     defense: "Only the owner and the backup worker may",
     tests: [
-      ["tests/worker/copy_source_test.ts", "only its owner and its keeper may copy a run"],
+      ["tests/worker/failover/copy_source_test.ts", "only its owner and its keeper may copy a run"],
     ],
   },
   {
@@ -474,7 +474,7 @@ export const ATTACKS: readonly Attack[] = [
     attack: "Leave a symlink as a checkpoint",
     defense: "Checkpoints are moved out of reach, then checked",
     tests: [
-      ["tests/worker/copy_source_test.ts", "a symlink in place of a checkpoint"],
+      ["tests/worker/failover/copy_source_test.ts", "a symlink in place of a checkpoint"],
     ],
   },
   {

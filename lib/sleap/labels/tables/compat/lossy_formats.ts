@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { ExportFormat } from "../../../runner/prediction_export.ts";
-import { withLabelsFile } from "../../training_package/labels_file.ts";
+import { withLabelsFile } from "../../slp/labels_file.ts";
 import type { PoseHeader } from "../pose_header.ts";
 import type { VideoSurvey } from "../pose_reader.ts";
 import { TableWriter } from "../table_writer.ts";

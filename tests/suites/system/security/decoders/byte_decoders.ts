@@ -17,16 +17,13 @@ import { SealedFrames } from "../../../../../lib/net/link/sealed_frames.ts";
 import { carriesData } from "../../../../../lib/net/link/webrtc/datagram_filter.ts";
 import { loadAutomerge } from "../../../../../lib/net/room/automerge_module.ts";
 import type { WorkerEntry } from "../../../../../lib/protocol/worker/worker.ts";
-import {
-  decodePicture,
-  encodePicture,
-} from "../../../../../lib/sleap/labels/training_package/picture.ts";
+import { decodePicture, encodePicture } from "../../../../../lib/sleap/labels/sample/picture.ts";
 import {
   describeContent,
   hdf5Bytes,
   isHdf5,
   isZip,
-} from "../../../../../lib/sleap/labels/training_package/signature.ts";
+} from "../../../../../lib/sleap/labels/slp/signature.ts";
 import { linkOf, selfOf } from "../../../../net/link/hello_self.ts";
 import { bytesOf, makeZip } from "../../../../sleap/labels/archive/zip_maker.ts";
 import { type Decoder, ofBytes } from "./decoder.ts";

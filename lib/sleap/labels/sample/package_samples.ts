@@ -1,9 +1,9 @@
 /** Reads a package's labelled frames for the demo trainer, using `@talmolab/sleap-io.js`. */
 
 import { type LabeledFrame, type Labels, loadSlp, type Video } from "@talmolab/sleap-io.js";
-import { externalFramesError, inspectPackage } from "./training_package.ts";
-import { decodePicture, shrink } from "./training_package/picture.ts";
-import { PackageRefused } from "./training_package/refusal.ts";
+import { externalFramesError, inspectPackage } from "../training_package.ts";
+import { decodePicture, shrink } from "./picture.ts";
+import { PackageRefused } from "../slp/refusal.ts";
 
 /** An animal in a frame. Frames with several animals appear several times, with the same pixels. */
 export interface Sample {

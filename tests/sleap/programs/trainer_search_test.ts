@@ -2,7 +2,7 @@
 
 import { equal } from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { findProgram } from "../../../lib/worker/trainer/trainer_search.ts";
+import { findProgram } from "../../../lib/sleap/programs/trainer_search.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const PROGRAM = { name: "sleap-nn", besides: ["sleap"], tools: ["sleap", "sleap-nn"], advice: "" };

@@ -4,21 +4,21 @@
  */
 
 import { join } from "node:path";
-import { Failure } from "../base/failure.ts";
-import type { JobId, PeerId } from "../base/id.ts";
-import type { FileCache } from "../files/transfer/file_cache.ts";
-import { digestFile } from "../files/transfer/file_digest.ts";
-import { GRANTED_BYTES_MIN, grantProof } from "../files/transfer/file_grant.ts";
-import { FileSender } from "../files/transfer/file_sender.ts";
-import type { KeptPublications } from "../keeper/kept_publications.ts";
-import type { TaskRequest } from "../keeper/room_keeper.ts";
-import type { PeerLink } from "../net/link/peer_link.ts";
-import { sendToPeer } from "../net/room/link_sending.ts";
-import { withoutCheckpoints } from "../protocol/job/checkpoint.ts";
-import type { FileEntry } from "../protocol/job/manifest.ts";
-import { isPublicationId } from "../protocol/job/publication.ts";
-import type { CopyFromClient, FileGrant } from "../protocol/link/copy_message.ts";
-import type { TransferMessage } from "../protocol/link/transfer_message.ts";
+import { Failure } from "../../base/failure.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
+import type { FileCache } from "../../files/transfer/file_cache.ts";
+import { digestFile } from "../../files/transfer/file_digest.ts";
+import { GRANTED_BYTES_MIN, grantProof } from "../../files/transfer/file_grant.ts";
+import { FileSender } from "../../files/transfer/file_sender.ts";
+import type { KeptPublications } from "../../keeper/kept_publications.ts";
+import type { TaskRequest } from "../../keeper/room_keeper.ts";
+import type { PeerLink } from "../../net/link/peer_link.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
+import { withoutCheckpoints } from "../../protocol/job/checkpoint.ts";
+import type { FileEntry } from "../../protocol/job/manifest.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
+import type { CopyFromClient, FileGrant } from "../../protocol/link/copy_message.ts";
+import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import type { GuardedRuns } from "./guarded_runs.ts";
 
 type Request = Exclude<CopyFromClient, TaskRequest | { type: "files_gather" }>;

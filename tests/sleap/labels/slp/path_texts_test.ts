@@ -3,7 +3,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { Dataset, File, Group, ready } from "h5wasm/node";
-import { translatePaths } from "../../../../lib/sleap/labels/training_package/path_texts.ts";
+import { translatePaths } from "../../../../lib/sleap/labels/slp/path_texts.ts";
 import { withFolder } from "../../../support/condition.ts";
 
 const HERE = "/srv/jobs/job-abcdefghijkl/inputs/day 1.mp4";

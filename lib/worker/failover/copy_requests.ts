@@ -1,16 +1,16 @@
 /** Handles clients' copy requests, in order for each link, and ensures that each gets an answer. */
 
-import { Failure } from "../base/failure.ts";
-import type { JobId, PeerId } from "../base/id.ts";
-import type { RoomKeeper } from "../keeper/room_keeper.ts";
-import type { PeerLink } from "../net/link/peer_link.ts";
-import { sendToPeer } from "../net/room/link_sending.ts";
-import type { BackgroundTasks } from "../os/background_tasks.ts";
-import type { Manifest } from "../protocol/job/manifest.ts";
-import type { CopyFromClient } from "../protocol/link/copy_message.ts";
-import { haveOneKey } from "../protocol/name/identity.ts";
+import { Failure } from "../../base/failure.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
+import type { RoomKeeper } from "../../keeper/room_keeper.ts";
+import type { PeerLink } from "../../net/link/peer_link.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
+import type { BackgroundTasks } from "../../os/background_tasks.ts";
+import type { Manifest } from "../../protocol/job/manifest.ts";
+import type { CopyFromClient } from "../../protocol/link/copy_message.ts";
+import { haveOneKey } from "../../protocol/name/identity.ts";
 import type { CopySource } from "./copy_source.ts";
-import type { JobEffect } from "./core/jobs/job_effect.ts";
+import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { Gathering } from "./file_gathering.ts";
 
 /** Pending requests per link. A client's next request can overtake the cleanup of its last one. */

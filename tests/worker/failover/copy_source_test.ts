@@ -2,18 +2,18 @@
 
 import { deepEqual, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import type { PeerId } from "../../lib/base/id.ts";
-import { JobFolder } from "../../lib/files/jobs/job_folder.ts";
-import { FileCache } from "../../lib/files/transfer/file_cache.ts";
-import { digestFile } from "../../lib/files/transfer/file_digest.ts";
-import { grantProof } from "../../lib/files/transfer/file_grant.ts";
-import { namesIn } from "../../lib/os/folder_content.ts";
-import { CopySource } from "../../lib/worker/copy_source.ts";
-import { GuardedRun } from "../../lib/worker/guarded_run.ts";
-import { noise } from "../files/transfer/transfer_scene.ts";
-import { MOVING_SPEC, OWNER } from "../protocol/job/mandate_scene.ts";
-import { linkedPeers } from "../support/linked_peers.ts";
-import { ADA, BOB, INPUTS, ONE, TWO } from "./core/slot/slot_scene.ts";
+import type { PeerId } from "../../../lib/base/id.ts";
+import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
+import { FileCache } from "../../../lib/files/transfer/file_cache.ts";
+import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
+import { grantProof } from "../../../lib/files/transfer/file_grant.ts";
+import { namesIn } from "../../../lib/os/folder_content.ts";
+import { CopySource } from "../../../lib/worker/failover/copy_source.ts";
+import { GuardedRun } from "../../../lib/worker/failover/guarded_run.ts";
+import { noise } from "../../files/transfer/transfer_scene.ts";
+import { MOVING_SPEC, OWNER } from "../../protocol/job/mandate_scene.ts";
+import { linkedPeers } from "../../support/linked_peers.ts";
+import { ADA, BOB, INPUTS, ONE, TWO } from "../core/slot/slot_scene.ts";
 
 /** Sets up a worker with one run. `ask` returns the first answer to a request. */
 async function scene() {

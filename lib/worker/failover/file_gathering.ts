@@ -1,18 +1,26 @@
 /** Fetches a leased job's files from other workers that have them and are no farther away than its client. */
 
 import { join } from "node:path";
-import type { PeerId } from "../base/id.ts";
-import { SECOND_MS } from "../base/time.ts";
-import { shortestRoundTripMs } from "../remote/room/round_trip.ts";
-import { Session } from "../remote/room/session.ts";
-import { WorkerClient, type WorkerReach } from "../remote/room/worker_client.ts";
-import { chooseSources, type FileSource, GATHER_BYTES_MIN } from "../files/core/source_choice.ts";
-import { measureLeftovers, setAside } from "../files/transfer/file_destination.ts";
-import type { SeenWorker } from "../keeper/core/presence.ts";
-import type { RoomKeeperOptions } from "../keeper/room_keeper.ts";
-import type { SessionPoolOptions } from "../keeper/session_pool.ts";
-import { removeTree } from "../os/folder_content.ts";
-import type { CopyFromClient, CopyFromWorker, FileGrant } from "../protocol/link/copy_message.ts";
+import type { PeerId } from "../../base/id.ts";
+import { SECOND_MS } from "../../base/time.ts";
+import { shortestRoundTripMs } from "../../remote/room/round_trip.ts";
+import { Session } from "../../remote/room/session.ts";
+import { WorkerClient, type WorkerReach } from "../../remote/room/worker_client.ts";
+import {
+  chooseSources,
+  type FileSource,
+  GATHER_BYTES_MIN,
+} from "../../files/core/source_choice.ts";
+import { measureLeftovers, setAside } from "../../files/transfer/file_destination.ts";
+import type { SeenWorker } from "../../keeper/core/presence.ts";
+import type { RoomKeeperOptions } from "../../keeper/room_keeper.ts";
+import type { SessionPoolOptions } from "../../keeper/session_pool.ts";
+import { removeTree } from "../../os/folder_content.ts";
+import type {
+  CopyFromClient,
+  CopyFromWorker,
+  FileGrant,
+} from "../../protocol/link/copy_message.ts";
 
 /** Maximum number of workers queried. Higher: more links for one job. */
 const QUERIED_MAX = 10;

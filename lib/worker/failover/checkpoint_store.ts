@@ -4,14 +4,14 @@
  */
 
 import { join } from "node:path";
-import type { JobFolder } from "../files/jobs/job_folder.ts";
-import { namesIn, removeTree } from "../os/folder_content.ts";
-import { renamePath } from "../os/platform/renaming.ts";
+import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import { namesIn, removeTree } from "../../os/folder_content.ts";
+import { renamePath } from "../../os/platform/renaming.ts";
 import {
   CHECKPOINT_BYTES_MAX,
   CHECKPOINT_NAME,
   newestCheckpoints,
-} from "../protocol/job/checkpoint.ts";
+} from "../../protocol/job/checkpoint.ts";
 
 /**
  * Maximum entries listed per folder. Higher: a trainer that writes many files stalls the worker.

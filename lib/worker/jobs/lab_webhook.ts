@@ -5,28 +5,28 @@
  */
 
 import { join } from "node:path";
-import { setNewest } from "../base/bounded_map.ts";
-import { Bucket } from "../base/bucket.ts";
-import type { JobId, PeerId } from "../base/id.ts";
-import type { Log } from "../base/log.ts";
-import { DAY_MS, SECOND_MS } from "../base/time.ts";
-import { mergeShares, noticeOf, shareOf } from "../keeper/core/job_share.ts";
-import { lastEventMs } from "../keeper/core/task_expiry.ts";
-import type { Task } from "../keeper/core/task_record.ts";
-import type { PeerLink } from "../net/link/peer_link.ts";
-import { BackgroundTasks } from "../os/background_tasks.ts";
-import { ResourceLocks } from "../os/resource_locks.ts";
-import { systemClock } from "../os/clock.ts";
-import { writeWhole } from "../os/disk/whole_file.ts";
-import { datedEntries, infoIfPresent, removeTree } from "../os/folder_content.ts";
-import { pause } from "../os/pause.ts";
-import { tryLockFile } from "../os/platform/file_lock.ts";
-import { type JobNotification, postWebhook } from "../net/notification/webhook.ts";
-import { givenName } from "../protocol/job/shared_name.ts";
-import type { Hello } from "../protocol/link/hello.ts";
-import type { JobNotice, JobShare, TaskMessage } from "../protocol/link/task_message.ts";
-import { decodeNames } from "../text/name_encoding.ts";
-import { propertyOf } from "../protocol/worker/property.ts";
+import { setNewest } from "../../base/bounded_map.ts";
+import { Bucket } from "../../base/bucket.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
+import type { Log } from "../../base/log.ts";
+import { DAY_MS, SECOND_MS } from "../../base/time.ts";
+import { mergeShares, noticeOf, shareOf } from "../../keeper/core/job_share.ts";
+import { lastEventMs } from "../../keeper/core/task_expiry.ts";
+import type { Task } from "../../keeper/core/task_record.ts";
+import type { PeerLink } from "../../net/link/peer_link.ts";
+import { BackgroundTasks } from "../../os/background_tasks.ts";
+import { ResourceLocks } from "../../os/resource_locks.ts";
+import { systemClock } from "../../os/clock.ts";
+import { writeWhole } from "../../os/disk/whole_file.ts";
+import { datedEntries, infoIfPresent, removeTree } from "../../os/folder_content.ts";
+import { pause } from "../../os/pause.ts";
+import { tryLockFile } from "../../os/platform/file_lock.ts";
+import { type JobNotification, postWebhook } from "../../net/notification/webhook.ts";
+import { givenName } from "../../protocol/job/shared_name.ts";
+import type { Hello } from "../../protocol/link/hello.ts";
+import type { JobNotice, JobShare, TaskMessage } from "../../protocol/link/task_message.ts";
+import { decodeNames } from "../../text/name_encoding.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 
 /** How long a notice is resent to a worker that was offline. */
 const NOTICE_MS = DAY_MS;

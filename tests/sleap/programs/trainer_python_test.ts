@@ -3,8 +3,8 @@
 import { equal } from "node:assert/strict";
 import { join } from "node:path";
 import { PLATFORMS } from "../../../lib/os/platform/platform.ts";
-import { pythonOf } from "../../../lib/worker/trainer/trainer_python.ts";
-import { originalLauncher } from "../../../lib/worker/trainer/trainer_search.ts";
+import { pythonOf } from "../../../lib/sleap/programs/trainer_python.ts";
+import { originalLauncher } from "../../../lib/sleap/programs/trainer_search.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const IMPORT = "import sys\nfrom sleap_nn.cli import cli\nif __name__ == '__main__':\n";

@@ -2,7 +2,7 @@
 
 import type { SlotWork } from "../protocol/worker/worker.ts";
 
-export class EntryPublisher {
+export class UpdateCoalescer {
   readonly #publish: () => void;
   #work: readonly SlotWork[] | undefined;
   #isDue = false;

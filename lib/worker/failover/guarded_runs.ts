@@ -1,17 +1,17 @@
 /** The runs on this worker that have a mandate: all active ones, and the latest of those that have ended. */
 
 import { join } from "node:path";
-import type { JobId, PeerId } from "../base/id.ts";
-import type { Clock } from "../base/time.ts";
-import { isVerdict } from "../files/core/job_record.ts";
-import { JobArchive } from "../files/jobs/job_archive.ts";
-import type { RoomKeeper } from "../keeper/room_keeper.ts";
-import type { BackgroundTasks } from "../os/background_tasks.ts";
-import { mayExistSync } from "../os/disk/existence.ts";
-import { outlastHiccup } from "../os/disk/hiccup.ts";
-import { orderLimits } from "../protocol/job/run.ts";
-import { claimLine, ENDED_CLAIMS } from "../protocol/job/run_claim.ts";
-import type { JobEffect } from "./core/jobs/job_effect.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
+import type { Clock } from "../../base/time.ts";
+import { isVerdict } from "../../files/core/job_record.ts";
+import { JobArchive } from "../../files/jobs/job_archive.ts";
+import type { RoomKeeper } from "../../keeper/room_keeper.ts";
+import type { BackgroundTasks } from "../../os/background_tasks.ts";
+import { mayExistSync } from "../../os/disk/existence.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
+import { orderLimits } from "../../protocol/job/run.ts";
+import { claimLine, ENDED_CLAIMS } from "../../protocol/job/run_claim.ts";
+import type { JobEffect } from "../core/jobs/job_effect.ts";
 import { GuardedRun } from "./guarded_run.ts";
 
 export class GuardedRuns {

@@ -5,7 +5,7 @@ import { dirname, isAbsolute, join } from "node:path";
 import { executablesOnPath } from "../../os/executable.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { isSelf } from "../../os/self_command.ts";
-import type { RunnerProgram } from "../../sleap/runner/runner.ts";
+import type { RunnerProgram } from "../runner/runner.ts";
 import { pythonOf } from "./trainer_python.ts";
 
 /** Returns the program's absolute path, or `undefined` if it is not found. */

@@ -3,15 +3,15 @@
 import { deepEqual } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { JobId } from "../../lib/base/id.ts";
-import { SILENT_LOG } from "../../lib/base/log.ts";
-import { DAY_MS } from "../../lib/base/time.ts";
-import { namesIn } from "../../lib/os/folder_content.ts";
-import { newJobId } from "../../lib/os/random_ids.ts";
-import type { JobNotification } from "../../lib/net/notification/webhook.ts";
-import { CORRECT_AFTER_MS, LabWebhook } from "../../lib/worker/lab_webhook.ts";
-import { until, withFolder } from "../support/condition.ts";
-import { holdTimers } from "../support/held_timers.ts";
+import type { JobId } from "../../../lib/base/id.ts";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { DAY_MS } from "../../../lib/base/time.ts";
+import { namesIn } from "../../../lib/os/folder_content.ts";
+import { newJobId } from "../../../lib/os/random_ids.ts";
+import type { JobNotification } from "../../../lib/net/notification/webhook.ts";
+import { CORRECT_AFTER_MS, LabWebhook } from "../../../lib/worker/jobs/lab_webhook.ts";
+import { until, withFolder } from "../../support/condition.ts";
+import { holdTimers } from "../../support/held_timers.ts";
 
 const LOCAL = { hostname: "127.0.0.1", port: 0, onListen() {} };
 

@@ -2,8 +2,8 @@
 
 import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
-import { withLabelsFile } from "../../../../lib/sleap/labels/training_package/labels_file.ts";
-import { RowCursor } from "../../../../lib/sleap/labels/training_package/row_cursor.ts";
+import { withLabelsFile } from "../../../../lib/sleap/labels/slp/labels_file.ts";
+import { RowCursor } from "../../../../lib/sleap/labels/slp/row_cursor.ts";
 import { withFolder } from "../../../support/condition.ts";
 import { writeTables } from "../label_tables.ts";
 

@@ -1,16 +1,16 @@
 /** Tests which run claims a worker publishes when more jobs have ended than it can list. */
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
-import { instant } from "../../lib/base/time.ts";
-import { JobFolder } from "../../lib/files/jobs/job_folder.ts";
-import { claimsAbout } from "../../lib/protocol/job/run_claim.ts";
-import { GuardedRun } from "../../lib/worker/guarded_run.ts";
-import { GuardedRuns } from "../../lib/worker/guarded_runs.ts";
-import { jobOf } from "../mesh/queued.ts";
-import { MOVING_SPEC, OWNER } from "../protocol/job/mandate_scene.ts";
-import { START_DATE_MS } from "../support/clocks.ts";
-import { withFolder } from "../support/condition.ts";
-import { ADA } from "./core/slot/slot_scene.ts";
+import { instant } from "../../../lib/base/time.ts";
+import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
+import { claimsAbout } from "../../../lib/protocol/job/run_claim.ts";
+import { GuardedRun } from "../../../lib/worker/failover/guarded_run.ts";
+import { GuardedRuns } from "../../../lib/worker/failover/guarded_runs.ts";
+import { jobOf } from "../../mesh/queued.ts";
+import { MOVING_SPEC, OWNER } from "../../protocol/job/mandate_scene.ts";
+import { START_DATE_MS } from "../../support/clocks.ts";
+import { withFolder } from "../../support/condition.ts";
+import { ADA } from "../core/slot/slot_scene.ts";
 
 type Ending = "job_cancelled" | "job_failed" | "job_lost";
 

@@ -4,19 +4,24 @@
 
 import { join } from "node:path";
 import { z } from "zod";
-import type { PeerId } from "../base/id.ts";
-import type { VerdictEvent } from "../files/core/job_record.ts";
-import type { JobFolder } from "../files/jobs/job_folder.ts";
-import { readRecordFile, writeRecord } from "../files/jobs/record_file.ts";
-import type { MandatedSpec } from "../keeper/task_order.ts";
-import type { PeerLink } from "../net/link/peer_link.ts";
-import { sendToPeer } from "../net/room/link_sending.ts";
-import { pathExistsSync } from "../os/disk/existence.ts";
-import { writeWhole } from "../os/disk/whole_file.ts";
-import { isMandateProof } from "../protocol/job/mandate.ts";
-import { type RunClaim, type RunState, runStateSchema, tagOf } from "../protocol/job/run_claim.ts";
-import { isOver, type JobEvent } from "../protocol/link/job_message.ts";
-import { haveOneKey } from "../protocol/name/identity.ts";
+import type { PeerId } from "../../base/id.ts";
+import type { VerdictEvent } from "../../files/core/job_record.ts";
+import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import { readRecordFile, writeRecord } from "../../files/jobs/record_file.ts";
+import type { MandatedSpec } from "../../keeper/task_order.ts";
+import type { PeerLink } from "../../net/link/peer_link.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
+import { writeWhole } from "../../os/disk/whole_file.ts";
+import { isMandateProof } from "../../protocol/job/mandate.ts";
+import {
+  type RunClaim,
+  type RunState,
+  runStateSchema,
+  tagOf,
+} from "../../protocol/job/run_claim.ts";
+import { isOver, type JobEvent } from "../../protocol/link/job_message.ts";
+import { haveOneKey } from "../../protocol/name/identity.ts";
 import { CheckpointStore } from "./checkpoint_store.ts";
 
 const STATE_NAME = "failover.json";

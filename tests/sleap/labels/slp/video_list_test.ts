@@ -4,13 +4,10 @@ import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { loadSlp } from "@talmolab/sleap-io.js";
 import { File, ready } from "h5wasm/node";
-import { writeSamplePackage } from "../../../../lib/sleap/labels/training_package/label_writer.ts";
-import { LabelsRefused } from "../../../../lib/sleap/labels/training_package/refusal.ts";
-import { overwriteTexts } from "../../../../lib/sleap/labels/training_package/text_patch.ts";
-import {
-  listVideos,
-  relinkVideos,
-} from "../../../../lib/sleap/labels/training_package/video_list.ts";
+import { writeSamplePackage } from "../../../../lib/sleap/labels/sample/label_writer.ts";
+import { LabelsRefused } from "../../../../lib/sleap/labels/slp/refusal.ts";
+import { overwriteTexts } from "../../../../lib/sleap/labels/slp/text_patch.ts";
+import { listVideos, relinkVideos } from "../../../../lib/sleap/labels/slp/video_list.ts";
 import { fixture } from "../../../fixtures/fixture.ts";
 import { withFolder } from "../../../support/condition.ts";
 import { videosSeenByTrainer, writeOutsideLabels } from "../../../support/outside_labels.ts";

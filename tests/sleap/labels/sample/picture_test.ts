@@ -7,7 +7,7 @@ import {
   decodePicture,
   encodePicture,
   shrink,
-} from "../../../../lib/sleap/labels/training_package/picture.ts";
+} from "../../../../lib/sleap/labels/sample/picture.ts";
 
 Deno.test("a grey picture survives encoding", () => {
   const picture = { width: 3, height: 1, grey: Float32Array.of(0, 0.2, 1) };

@@ -2,12 +2,12 @@
 
 import { deepEqual } from "node:assert/strict";
 import type { WorkerStatus } from "../../lib/protocol/worker/worker.ts";
-import { EntryPublisher } from "../../lib/worker/entry_publisher.ts";
+import { UpdateCoalescer } from "../../lib/worker/update_coalescer.ts";
 
 function freeWorker() {
   const published: WorkerStatus[] = [];
   let current: WorkerStatus = "available";
-  const publisher = new EntryPublisher(() => published.push(current));
+  const publisher = new UpdateCoalescer(() => published.push(current));
   const become = (status: WorkerStatus) => {
     current = status;
     publisher.workChanged([{ status, current_job: null }]);
