@@ -101,7 +101,11 @@ export function versionsOf({ runs, last }: RunGroup, evidence: Evidence): Versio
     });
   });
   const preferred = [...chosen, source, ...runs.map(predictionsOf), ...runs.flatMap(recordedPaths)];
-  const rankOf = ({ path }: Version) => [...preferred, path].indexOf(path);
+  // A review may replace its unedited copy, so a table rests on the file that was copied.
+  const rankOf = (file: Version) =>
+    copiedFrom(file) && !chosen.includes(file.path)
+      ? preferred.length + 1
+      : [...preferred, file.path].indexOf(file.path);
   return versions.sort((one, other) => rankOf(one) - rankOf(other));
 }
 
