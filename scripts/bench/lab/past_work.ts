@@ -64,14 +64,24 @@ export function writeFinishedStudy(real: RealBatch, jobsFolder: string, videos: 
   const { mtime, ino } = Deno.statSync(source);
   ok(facts.count && mtime, "The real batch lacks a cached count, or the time of its video");
   const records = recordsWithQuality(place);
+  // The fingerprint of a small video begins like its digest.
+  const original = sha256OfBytes(Deno.readFileSync(source));
   const folder = renamed(join(real.project, "videos"), real, 1, 1);
   Deno.mkdirSync(join(folder, "predictions"), { recursive: true });
   for (let video = 1; video <= videos; video++) {
     const own = (text: string) => renamed(text, real, 1, video);
-    for (const path of [source, place.predictions]) Deno.copyFileSync(path, own(path));
+    const bytes = Deno.readFileSync(source);
+    new DataView(bytes.buffer).setUint32(0, video);
+    Deno.writeFileSync(own(source), bytes);
+    Deno.copyFileSync(place.predictions, own(place.predictions));
+    const digest = sha256OfBytes(bytes);
     const inode = `"inode": ${Deno.statSync(own(source)).ino},`;
     for (const [path, text] of records) {
-      Deno.writeTextFileSync(own(path), own(text).replaceAll(`"inode": ${ino},`, inode));
+      Deno.writeTextFileSync(
+        own(path),
+        own(text).replaceAll(`"inode": ${ino},`, inode)
+          .replaceAll(original, digest).replaceAll(original.slice(0, 32), digest.slice(0, 32)),
+      );
     }
     Deno.utimeSync(own(source), mtime, mtime);
     known.add(own(place.predictions), stamp(own(place.predictions)), facts);

@@ -94,6 +94,12 @@ export function placeFiles(scan: Scan, ledger: StudyLedger): PoseRun[] {
     }
   };
   const byOrigin = () => place(({ origin }) => [origin], ({ origin }) => origin);
+  // This settles most files, without comparing the runs whose results have the same bytes.
+  place(
+    ({ results }) =>
+      results.flatMap(({ path, sha256, state }) => state === "current" ? `${path} ${sha256}` : []),
+    ({ path, sha256 }) => `${path} ${sha256}`,
+  );
   const counted = Map.groupBy(Object.values(ledger.recordings), ({ run }) => run);
   place(
     ({ key, results, copies }) =>
