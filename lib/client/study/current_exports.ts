@@ -13,6 +13,7 @@ import { isQualityFile } from "../../sleap/runner/result_files.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { exportedInput, exportPathsIn, type ExportPlace } from "../local/export_place.ts";
 import { counts } from "./core/recording_state.ts";
+import { isForeign } from "./core/runs.ts";
 import { copiesListedIn } from "./folder_records.ts";
 import { ifPresent } from "./study_disk.ts";
 import type { StudyState } from "./study_state.ts";
@@ -87,8 +88,9 @@ export async function partialStudyWarnings(
   const paths = named.map((path) => resolve(path));
   for (const folder of paths) {
     if ((await copiesListedIn(study.disk, folder)).length === 0) continue;
-    const { recordings } = await study.around(folder);
-    const absent = recordings.flatMap(({ files }) =>
+    const { recordings, outliers } = await study.around(folder);
+    const unconfirmed = outliers.filter(({ mayConfirm, run }) => mayConfirm && !isForeign(run));
+    const absent = [...recordings, ...unconfirmed].flatMap(({ files }) =>
       files.some((one) => paths.some((path) => isWithin(path, one.path))) ? [] : files.slice(0, 1)
     );
     if (absent[0] === undefined) continue;

@@ -41,6 +41,8 @@ export class FinishedVideos implements AsyncDisposable {
   readonly #earlier: EarlierPredictions;
   /** The jobs of two videos differ only in their input and name, so one stands for all. */
   #job: PreparedJob | undefined;
+  /** The recorded models and options that have proved to be those of that job. */
+  readonly #sameMethods = new Set<string>();
 
   constructor(plan: BatchPlan, study: StudyState, options: LinkedOptions) {
     this.#plan = plan;
@@ -102,9 +104,15 @@ export class FinishedVideos implements AsyncDisposable {
     { job, predictions }: Tracking,
     file: string,
   ): Promise<OutdatedPredictions | undefined> {
+    if (job === undefined) return undefined;
+    const { request } = job;
+    const method = JSON.stringify([request.models, request.model_job, request.options]);
+    if (this.#sameMethods.has(method)) return undefined;
     this.#job ??= await prepareInput(this.#plan, file);
-    return job &&
-      await this.#earlier.changeOf(predictions, job.request, { ...this.#job, packagePath: file });
+    const wanted = { ...this.#job, packagePath: file };
+    const change = await this.#earlier.changeOf(predictions, request, wanted);
+    if (change === undefined) this.#sameMethods.add(method);
+    return change;
   }
 
   async #doneBy(tracking: Tracking, usual: VideoPlace): Promise<Standing> {

@@ -215,6 +215,21 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       /no copy of 1 tracked video.*cage3/,
     );
   },
+  async "track --export also names tracked poses whose video is unconfirmed"({ laptop, at }) {
+    rmSync(at("day1"), { recursive: true });
+    const track = (video: string) => {
+      const poses = savePoses(at(`poses/${video}.slp`), { video, edits: [], origin: video });
+      return laptop.trackPoses(at(`tracked/${video}`), poses, 1);
+    };
+    await track("a");
+    await laptop.review(at("tracked"), at("proofread"));
+    deepEqual(await laptop.partialWarnings(at("proofread")), []);
+    await track("b");
+    match(
+      (await laptop.partialWarnings(at("proofread"))).join(),
+      /no copy of 1 tracked video, such as .*tracked.b\.predictions\.slp/,
+    );
+  },
   async "a second tracking is a conflict until one is chosen"(
     { laptop, at, run, review, track, tables },
   ) {

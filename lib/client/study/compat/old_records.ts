@@ -99,8 +99,11 @@ function withJobs(old: StudyLedger, scan: Scan): StudyLedger {
 /** Adds the user's answers, which lay beside the files that they concern. */
 export function withOldChoices(old: StudyLedger, scan: Scan): StudyLedger {
   const { paths, home, folderRecords } = scan;
-  const ledger = withJobs(old, scan);
-  const runs = placeFiles(scan, ledger);
+  const hasEntries = Object.keys(old.recordings).length > 0;
+  const ledger = hasEntries ? withJobs(old, scan) : old;
+  // A study that was never exported comes here too, and placing its files is costly.
+  const needsRuns = hasEntries || folderRecords.values().some(({ rejected }) => rejected);
+  const runs = needsRuns ? placeFiles(scan, ledger) : [];
   const aside = runs.flatMap((run) =>
     run.files.flatMap((file) => {
       const { rejected } = folderRecords.get(paths.dirname(file.path)) ?? {};

@@ -194,7 +194,7 @@ Deno.test("an outline has what the file records, and null for the rest", async (
     videoFrames: 100,
     origin: null,
     source: null,
-    hasFrames: true,
+    frames: 100,
     hasPredictions: true,
     hasLabels: false,
     isSparse: false,
