@@ -87,7 +87,15 @@ export const UNFINISHED_NAME = ".unfinished.slp";
 /** The codes of the warnings, which the worker takes out of the output and reports. */
 export const OUTCOMES_NAME = ".stage-outcomes";
 /** What `output_transit.py` leaves in the output if it is killed. */
-export const PARTIAL_COPY_NAME = ".partial-copy";
+const PARTIAL_COPY_NAME = ".partial-copy";
+/** What sleap-io 0.10 leaves beside a file if it is killed while it saves that. */
+const INTERRUPTED_SAVE = /^\.tmp-[\da-f]{8}\./;
+
+/** Returns whether a stage has left a file that is not one of the results. */
+export function isStageLeftover(name: string): boolean {
+  return [TRACKER_INPUT_NAME, SURVEY_NAME, UNFINISHED_NAME, PARTIAL_COPY_NAME].includes(name) ||
+    INTERRUPTED_SAVE.test(name);
+}
 
 /** What `partial_result.py` leaves in the output of a prediction that lacks frames. */
 export const PARTIAL_MARK_NAME = ".partial-result";

@@ -121,8 +121,8 @@ export interface RunnerJob {
   readonly needsCleanExit?: true;
   /** Returns whether a file at the top of the output may be half-written after an unclean exit. */
   mayBeUnfinished?(name: string): boolean;
-  /** The files at the top of the output that only pass data between stages. They are removed. */
-  readonly workFiles?: readonly string[];
+  /** Returns whether a file at the top of the output only serves the stages. It is removed. */
+  isWorkFile?(name: string): boolean;
   /** Returns the required output that is missing from `files`, if any. */
   lacking(files: readonly { readonly path: string }[]): string | undefined;
 }

@@ -8,12 +8,7 @@ import { deviceIn } from "./job_device.ts";
 import { keptFramesOf, repetitionNotice } from "./kept_frames.ts";
 import { filtersPredictions } from "./prediction_filter.ts";
 import { qualityStages } from "./quality_stage.ts";
-import {
-  PARTIAL_COPY_NAME,
-  SURVEY_NAME,
-  TRACKER_INPUT_NAME,
-  UNFINISHED_NAME,
-} from "./result_files.ts";
+import { isStageLeftover } from "./result_files.ts";
 import { resultNeeds, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob } from "./runner.ts";
 import { shardFolders } from "./shard_files.ts";
@@ -168,7 +163,7 @@ function trackingJob(spec: TrackingRequest): RunnerJob {
     repetitionNotice: (frames) => repetitionNotice(spec, frames),
     isShard: shard !== undefined,
     needsCleanExit: true,
-    workFiles: [TRACKER_INPUT_NAME, SURVEY_NAME, PARTIAL_COPY_NAME, UNFINISHED_NAME],
+    isWorkFile: isStageLeftover,
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }
@@ -187,7 +182,7 @@ function exportJob(spec: TrackingRequest): RunnerJob {
       ...qualityStages(spec, paths, trainerPythonOf(executables)),
     ],
     needsCleanExit: true,
-    workFiles: [PARTIAL_COPY_NAME],
+    isWorkFile: isStageLeftover,
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }

@@ -4,7 +4,7 @@ import { withFrameCache } from "./frame_cache.ts";
 import { deviceIn } from "./job_device.ts";
 import { withLoaders } from "./loader_processes.ts";
 import { programArgs } from "./python_entry.ts";
-import { convertedName, SURVEY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
+import { convertedName, isStageLeftover } from "./result_files.ts";
 import { resultNeeds, resultStages } from "./result_stages.ts";
 import type { RunnerJob, Stage } from "./runner.ts";
 import { type Executables, pythonCommand, type RunnerPaths } from "./runner_command.ts";
@@ -57,11 +57,8 @@ export function trainingRunnerJob(spec: Training): RunnerJob {
     stages: (paths, executables) => trainingJobStages(spec, models, paths, executables),
     deviceIn,
     restartNotice: () => spec.predict === true ? UNSAVED_PREDICTION : undefined,
-    workFiles: [
-      TRACKER_INPUT_NAME,
-      SURVEY_NAME,
-      ...models.map(({ config }) => convertedName(config.name)),
-    ],
+    isWorkFile: (name) =>
+      isStageLeftover(name) || models.some(({ config }) => name === convertedName(config.name)),
     // A stopped training keeps its models, but not a prediction that was cut short, or its exports.
     mayBeUnfinished: (name) => name.startsWith(PREDICTIONS_NAME.replace(/slp$/, "")),
     lacking: (files) => {

@@ -470,7 +470,7 @@ export class JobRun {
     if (request !== "cancel" && isClean && await this.#hasMark("unfinished")) {
       return this.#lost("The worker restarted before it could report the run");
     }
-    await this.#removeWorkFiles(() => runnerJobOf(spec).workFiles ?? []);
+    await this.#removeWorkFiles((name) => runnerJobOf(spec).isWorkFile?.(name) ?? false);
     const isPartial = await outlastHiccup(() => takePartialMark(this.#folder));
     const outcomes = await outlastHiccup(() => takeOutcomes(this.#folder.output));
     // A cancelled job has no results.
@@ -567,7 +567,7 @@ export class JobRun {
       // The verdict vouches for the results, which the worker has edited since the supervisor's flush.
       await syncTree(output);
       // Until now, the records were the only safe copy of the frames.
-      await this.#removeWorkFiles(() => namesInSync(output).filter((name) => !isResult(name)));
+      await this.#removeWorkFiles((name) => !isResult(name));
       const exportRevision = (await this.#folder.run.plan())?.export_revision;
       return {
         ...verdict,
@@ -610,9 +610,12 @@ export class JobRun {
     );
   }
 
-  async #removeWorkFiles(names: () => readonly string[]): Promise<void> {
+  async #removeWorkFiles(isWorkFile: (name: string) => boolean): Promise<void> {
+    const { output } = this.#folder;
     try {
-      for (const name of names()) await removeIfPresent(join(this.#folder.output, name));
+      for (const name of namesInSync(output).filter(isWorkFile)) {
+        await removeIfPresent(join(output, name));
+      }
     } catch (error) {
       this.#options.handlers.warned(`Cannot remove the job's work files: ${errorMessage(error)}`);
     }

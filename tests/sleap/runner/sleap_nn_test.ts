@@ -1,6 +1,6 @@
 /** Tests the overrides and options that sleap-nn gets in addition to a job's configuration. */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { runnerCalled, runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { stagesOf } from "../../../lib/sleap/runner/stage_command.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
@@ -151,7 +151,15 @@ Deno.test("a configuration of SLEAP 1.4 is converted by the worker's own sleap-n
   deepEqual(stages[1]?.command.args.slice(3, 7), [
     ...["--config-name", ".converted-config.yaml", "--config-dir", PATHS.output],
   ]);
-  deepEqual(runnerJobOf(spec).workFiles?.at(-1), ".converted-config.yaml");
+  ok(runnerJobOf(spec).isWorkFile?.(".converted-config.yaml"));
+});
+
+Deno.test("what a killed save has left is no result of a training or a prediction", () => {
+  const names = [".tmp-35e5d553.slp", ".unfinished.slp", "predictions.slp", "tmp-35e5d553.slp"];
+  for (const spec of [SLEAP_NN, TRACK]) {
+    const job = runnerJobOf(spec);
+    deepEqual(names.filter((name) => job.isWorkFile?.(name)), names.slice(0, 2));
+  }
 });
 
 Deno.test("a training predicts with the requested options", () => {
