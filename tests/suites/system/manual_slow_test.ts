@@ -242,12 +242,14 @@ Deno.test("e2e: the guides to proofreading and tables find a swap, and export it
   const drawing = await startRealLab(lab, laptop);
   await endsWith(laptop.type(`${drawing} --crossing`), 0);
   const copy = "proofread/crossing.predictions";
+  await using newcomer = new Terminals();
+  await endsWith(newcomer.type(`mkdir pilot && cd pilot && ${drawing} --crossing`), 0);
   const run = (example: ConsoleExample) =>
     test.step(
       example.command,
       () =>
         checkExample(example, {
-          type: (line) => laptop.type(line),
+          type: (line) => (line.includes(" pilot") ? newcomer : laptop).type(line),
           folders: [laptop.cwd],
           limitMs: LONG_HANG_MS,
         }),

@@ -153,7 +153,9 @@ test("--replace tracks one video again, also in shards, and continues if it is r
   }
   deepEqual([setAside("predictions/.replaced"), setAside("one/.replaced")], [1, 1]);
   renameSync(path("one"), path("renamed"));
-  await run("track day1 --model models/first --replace");
+  match(await run("track day1 --model models/first --replace"), /renamed\/predictions\.slp/);
+  equal(setAside("renamed/.replaced"), 1, "the study has that model's poses already");
+  await run("track day1 --model models/second --replace");
   equal(setAside("renamed/.replaced"), 2);
-  deepEqual(await exported(), ["first", "first"]);
+  deepEqual(await exported(), ["second", "second"]);
 });
