@@ -5,6 +5,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import type { Program } from "../../../lib/demo/lab/program.ts";
+import { videoNamed } from "../../client/study/study_scene.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { onLaptop, pathExists, said } from "./harness/failover_scene.ts";
 import { trackerScene } from "./harness/slow_tracker.ts";
@@ -67,7 +68,7 @@ Deno.test("a watch outlasts outages of workers, the server and the share, and a 
     const savedCount = () => watcher.lines.filter(({ event }) => event === "predicted").length;
     await eventually("a third result", () => savedCount() === 3 || undefined, HANG_MS);
     await Deno.rename(at("a.mp4"), at("renamed.mp4"));
-    await notes(watcher, /renamed\.mp4, .* saved as .*a\.\d{6}_\d{6}\.predictions\.slp/);
+    await notes(watcher, /renamed\.mp4\. .* saved as .*a\.\d{6}_\d{6}\.predictions\.slp/);
     deepEqual(await runs(), ["a.avi", "a.mp4", "a.mp4", "broken.mp4"]);
     // A recording that was submitted during a pause gets another try when it is complete.
     await record("broken.mp4", "the rest of it");
@@ -79,8 +80,10 @@ Deno.test("a watch outlasts outages of workers, the server and the share, and a 
 
 Deno.test("killed and doubled watches neither repeat nor lose a video", () =>
   onStage("auto", async (stage) => {
-    const scene = await watchScene(stage, ["a.mp4"]);
-    const { watch, worker, record, saved, runs, predictions, hold } = scene;
+    const { at, watch, worker, saved, runs, predictions, hold } = await watchScene(stage, []);
+    // A review reads the times of their frames.
+    const record = (name: string) => Deno.writeFile(at(name), videoNamed(name));
+    await record("a.mp4");
     await worker();
     await Deno.writeTextFile(hold, "");
     const killed = watch();
